@@ -99,7 +99,7 @@ int kith_client_drain(struct kith_client *c, const char *id, bool on, const char
 
 	if (rc != 0)
 		return rc;
-	if (id != NULL && kith_fork_is_orphan(c))
+	if (id != NULL && (c->inherited.all == NULL || kith_fork_is_orphan(c)))
 		kith_fork_take_over(c, id, deadline_ms);
 	kith_client_offer_all(c, deadline_ms);
 	c->why[0] = '\0';

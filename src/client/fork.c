@@ -4,6 +4,7 @@
 #include "client/client.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -74,6 +75,8 @@ static void move_registrations(struct kith_client *c)
 	for (struct kith_registration *o; (o = c->inherited.all) != NULL;) {
 		c->inherited.all = o->next;
 		o->state = KITH_REGISTRATION_UNSENT;
+		o->is_heir = o->is_arriving = !o->is_withdrawn && (c->inherited.has_registered ||
+								   c->inherited.has_former);
 		o->next = c->session.all;
 		c->session.all = o;
 	}
@@ -88,8 +91,7 @@ void kith_fork_enter(struct kith_client *c)
 	/* The parent never reached kithd, so the daemon's calls must repeat its registrations. */
 	if (!c->inherited.has_registered && !c->inherited.has_former && kith_fork_is_orphan(c)) {
 		move_registrations(c);
-		verify_session(&c->inherited);
-		kith_session_free(&c->inherited);
+		kith_fork_settle(c);
 	}
 }
 
@@ -99,26 +101,60 @@ static void await_id(struct kith_client *c, struct kith_registration *o, int64_t
 	const int64_t until_ms =
 		kith_earlier_ms(deadline_ms - KITH_PROMPT_MS, kith_client_until(HANDOVER_MS));
 
-	while (o != NULL && o->state == KITH_REGISTRATION_QUEUED &&
-	       c->session.pending == KITH_SESSION_IDLE && kith_now_ms() < until_ms) {
+	if (o == NULL || !o->is_arriving || o->is_withdrawn)
+		return;
+	o->is_arriving = false;
+	while (o->state == KITH_REGISTRATION_QUEUED && c->session.pending == KITH_SESSION_IDLE &&
+	       kith_now_ms() < until_ms) {
 		(void)poll(NULL, 0, HANDOVER_POLL_MS);
 		(void)kith_session_sync(c, o, deadline_ms);
 	}
 }
 
-/* The child joins the queue for the ids before it closes the socket, so kithd leaves no gap. */
 void kith_fork_take_over(struct kith_client *c, const char *id, int64_t deadline_ms)
+{
+	if (kith_session_find(&c->inherited, id) != NULL) {
+		move_registrations(c);
+		kith_client_offer_all(c, deadline_ms);
+	}
+	await_id(c, kith_session_find(&c->session, id), deadline_ms);
+}
+
+/* The child joins the queue for the ids before it closes the socket, so kithd leaves no gap. */
+void kith_fork_settle(struct kith_client *c)
 {
 	struct kith_client_session *old = &c->inherited;
 
-	if (kith_session_find(old, id) == NULL)
+	if (old->all != NULL || old->pid == 0)
 		return;
-	move_registrations(c);
-	kith_client_offer_all(c, deadline_ms);
+	for (const struct kith_registration *o = c->session.all; o != NULL; o = o->next)
+		if (o->is_heir)
+			return;
 	verify_session(old);
 	if (old->is_open && has_ended(old->pid))
-		(void)shutdown(old->x.fd,
-			       SHUT_WR); /* also ends the copies of the daemon's workers */
+		kith_fork_end_socket(old->x.fd);
 	kith_session_free(old);
-	await_id(c, kith_session_find(&c->session, id), deadline_ms);
+}
+
+/* O_APPEND means nothing to a socket, but all processes that share the socket see the flag. */
+void kith_fork_end_socket(int fd)
+{
+	(void)fcntl(fd, F_SETFL, O_NONBLOCK | O_APPEND);
+	(void)shutdown(fd, SHUT_WR);
+}
+
+static bool is_lost(const struct kith_exchange *x)
+{
+	return poll(&(struct pollfd){.fd = x->fd, .events = POLLRDHUP}, 1, 0) > 0 &&
+	       kith_socket_inode(x->fd) == x->inode && (fcntl(x->fd, F_GETFL) & O_APPEND) == 0;
+}
+
+/* Only the session leader does this, because the services must not end with one of its workers. */
+void kith_fork_recover(struct kith_client *c)
+{
+	const struct kith_client_session *old = &c->inherited;
+
+	if (old->all != NULL && getsid(0) == c->pid && (!old->has_registered || is_lost(&old->x)) &&
+	    has_ended(old->pid))
+		move_registrations(c);
 }

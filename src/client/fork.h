@@ -23,5 +23,11 @@ bool kith_fork_is_orphan(const struct kith_client *c);
 /* If `id` is inherited, moves all inherited services to the client's own session. A parent that
  * still runs keeps their ids. */
 void kith_fork_take_over(struct kith_client *c, const char *id, int64_t deadline_ms);
+/* Closes the inherited socket once kithd knows that all its services have moved. */
+void kith_fork_settle(struct kith_client *c);
+/* Moves a daemon's inherited services to its own session if kithd has closed their socket. */
+void kith_fork_recover(struct kith_client *c);
+/* Ends a session's socket in all processes that share it, so that none recovers its services. */
+void kith_fork_end_socket(int fd);
 
 #endif

@@ -34,15 +34,19 @@ static void write_ports(struct kith_writer *w, const char *key, const struct kit
 	kith_write_end(w);
 }
 
+enum form { LEGACY, LASTING, INHERITED };
+
 static void write_service(struct kith_buf *body, const struct kith_client_service *s, int ttl_ms,
-			  bool is_lasting)
+			  enum form form)
 {
 	struct kith_writer w;
 
 	kith_request_begin(&w, body);
 	kith_write_key_bool(&w, "session", true);
-	if (is_lasting)
+	if (form != LEGACY)
 		kith_write_key_bool(&w, "lasting", true);
+	if (form == INHERITED)
+		kith_write_key_bool(&w, "inherited", true);
 	kith_write_key_text(&w, "name", s->name);
 	kith_write_key_text(&w, "id", s->id != NULL ? s->id : s->name);
 	kith_write_key_u64(&w, "port", s->port);
@@ -142,10 +146,11 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 	snprintf(o->name, sizeof(o->name), "%s", service->name);
 	snprintf(o->id, sizeof(o->id), "%s", service->id != NULL ? service->id : service->name);
 	kith_fork_take_over(c, o->id, deadline_ms);
-	write_service(&o->body, service, ttl_ms, true);
-	write_service(&o->legacy_body, service, ttl_ms, false);
+	write_service(&o->body, service, ttl_ms, LASTING);
+	write_service(&o->legacy_body, service, ttl_ms, LEGACY);
+	write_service(&o->heir_body, service, ttl_ms, INHERITED);
 	/* kithd would close the connection over such a request, and so drop the other services. */
-	if (o->body.bad || o->legacy_body.bad || o->body.len > BODY_MAX_BYTES) {
+	if (o->body.bad || o->legacy_body.bad || o->heir_body.bad || o->body.len > BODY_MAX_BYTES) {
 		snprintf(c->why, sizeof(c->why), "%s is too large; shorten its tags or its meta", o->id);
 		rc = o->body.bad ? KITH_EINVAL : KITH_ETOOBIG;
 		s->temporary = KITH_TEMPORARY_NONE;
@@ -155,6 +160,7 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 			c, timeout_ms > 0 || s->is_open ? deadline_ms : deadline_ms + GREETING_MS);
 	}
 	old = kith_session_find(s, o->id);
+	o->is_heir = old != NULL && old->is_heir;
 	o->next = s->all;
 	s->all = o;
 	s->pid = c->pid;
@@ -166,6 +172,7 @@ static int add(struct kith_client *c, const struct kith_client_service *service,
 		kith_session_remove(s, o);
 	else if (old != NULL)
 		kith_session_remove(s, old);
+	kith_fork_settle(c);
 	if (rc == 0)
 		kith_client_offer_all(c, deadline_ms);
 	/* Programs expect their own new service to wake their loop, as any change once did. */
@@ -211,6 +218,8 @@ int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms
 	o = kith_session_find(&c->session, id);
 	if (o == NULL)
 		return not_found(c, id);
+	o->is_heir = false;
+	kith_fork_settle(c);
 	o->is_withdrawn = true;
 	o->retry_ms = 0;
 	rc = kith_session_ready(c, deadline_ms);

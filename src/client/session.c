@@ -32,6 +32,7 @@ void kith_session_remove(struct kith_client_session *s, struct kith_registration
 		s->subject = NULL;
 	kith_buf_fini(&o->body);
 	kith_buf_fini(&o->legacy_body);
+	kith_buf_fini(&o->heir_body);
 	free(o);
 }
 
@@ -40,7 +41,7 @@ void kith_session_end(struct kith_client_session *s)
 	if (!s->is_open)
 		return;
 	if (s->has_registered) {
-		(void)shutdown(s->x.fd, SHUT_WR); /* also ends the copies of forked children */
+		kith_fork_end_socket(s->x.fd);
 		if (s->has_former)
 			close(s->former_fd);
 		s->has_former = true;
@@ -72,12 +73,18 @@ static void postpone(struct kith_registration *o)
 static int apply(struct kith_client *c, struct kith_registration *o, int rc)
 {
 	struct kith_client_session *s = &c->session;
+	const bool was_heir = o->is_heir;
 
+	o->is_heir &= rc != 0 && s->temporary != KITH_TEMPORARY_NONE &&
+		      s->temporary != KITH_TEMPORARY_QUEUED && s->temporary != KITH_TEMPORARY_TAKEN;
 	if (rc == 0 && s->pending != KITH_SESSION_DEREGISTER) {
 		o->state = KITH_REGISTRATION_LISTED;
 		rc = s->pending == KITH_SESSION_CLAIM ? REPEAT : 0;
 	} else if (!s->is_legacy && strstr(s->x.error, "unknown argument 'lasting'") != NULL) {
 		s->is_legacy = true;
+		c->why[0] = '\0';
+		rc = REPEAT;
+	} else if (was_heir && strstr(s->x.error, "unknown argument 'inherited'") != NULL) {
 		c->why[0] = '\0';
 		rc = REPEAT;
 	} else if (s->pending != KITH_SESSION_REGISTER &&
@@ -136,6 +143,8 @@ static int receive(struct kith_client *c, int64_t deadline_ms)
 	rc = kith_client_fail(c, &s->x, &s->reply, rc);
 	if (s->subject != NULL)
 		rc = apply(c, s->subject, rc);
+	if (s->subject != NULL && rc != REPEAT)
+		kith_fork_settle(c);
 	s->pending = KITH_SESSION_IDLE;
 	s->subject = NULL;
 	return rc;
@@ -206,7 +215,9 @@ int kith_session_sync(struct kith_client *c, struct kith_registration *o, int64_
 	int rc = REPEAT;
 
 	while (rc == REPEAT) {
-		const struct kith_buf *body = c->session.is_legacy ? &o->legacy_body : &o->body;
+		const struct kith_buf *body = c->session.is_legacy ? &o->legacy_body
+					      : o->is_heir	   ? &o->heir_body
+								   : &o->body;
 
 		rc = o->is_withdrawn ? withdraw(c, o, deadline_ms)
 				     : call(c, KITH_SESSION_REGISTER, o, body, deadline_ms);
@@ -285,9 +296,11 @@ void kith_session_timed_out(struct kith_client *c, int64_t begun_ms)
 void kith_client_offer_all(struct kith_client *c, int64_t deadline_ms)
 {
 	struct kith_client_session *s = &c->session;
-	const int64_t now_ms = s->all != NULL ? kith_now_ms() : 0;
+	int64_t now_ms;
 	int rc;
 
+	kith_fork_recover(c);
+	now_ms = s->all != NULL ? kith_now_ms() : 0;
 	if (s->all == NULL || now_ms < s->refused_until_ms)
 		return;
 	rc = kith_session_ready(c, s->has_timed_out ? 0 : deadline_ms);

@@ -23,7 +23,10 @@ struct kith_registration {
 	struct kith_registration *next;
 	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1];
 	struct kith_buf body, legacy_body; /* with and without the argument "lasting" */
+	struct kith_buf heir_body;	   /* with "inherited" too */
 	enum kith_registration_state state;
+	bool is_heir;	   /* it is inherited, and kithd has yet to hear that */
+	bool is_arriving;  /* it is inherited, and no call has waited for its id yet */
 	bool is_withdrawn; /* kithd has yet to confirm the deregistration */
 	int64_t retry_ms;  /* a refused request is not repeated before this time */
 	int pause_ms;

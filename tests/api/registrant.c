@@ -44,6 +44,15 @@ static int misuse(void)
 	return 0;
 }
 
+/* Like daemon(), but the parent frees its client. */
+static int detach(void)
+{
+	if (fork() == 0)
+		return setsid() < 0;
+	kith_client_free(&c);
+	_exit(0);
+}
+
 static int run(const char *verb, int number)
 {
 	static const char payload[2000] = "payload";
@@ -81,6 +90,8 @@ static int run(const char *verb, int number)
 		_exit(pause());
 	if (strcmp(verb, "daemon") == 0)
 		return daemon(1, 1);
+	if (strcmp(verb, "detach") == 0)
+		return detach();
 	return 0;
 }
 

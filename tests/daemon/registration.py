@@ -141,10 +141,15 @@ def idle_programs_outlast_restarts(h, prefix=()):
     until(lambda: ports("--all") == [])
 
 
-def programs_in_containers_outlast_restarts(h):
-    prefix = ("unshare", "-rnpf")
+def unshare(flags):
+    prefix = ("unshare", flags)
     if subprocess.run([*prefix, "true"]).returncode != 0:
         raise Skip("namespaces are not available")
+    return prefix
+
+
+def programs_in_containers_outlast_restarts(h):
+    prefix = unshare("-rnpf")
     if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 9):
         raise Skip("by design: the kernel has no unique process ids")
     idle_programs_outlast_restarts(h, prefix)
@@ -183,6 +188,54 @@ def a_daemon_keeps_its_services(h):
             until(lambda: ports() == result)
             assert program("free") == "ok"
             until(lambda: ports("--all") == [])
+
+
+def a_daemon_keeps_the_drain_of_an_operator(h):
+    for verb, restarts in (("beat", False), ("register", False), ("beat", True), ("look", True)):
+        program = daemonize(h, h.program(60000, verb="ttl"))
+        successor = h.program(3, QUEUED)
+        kith("drain", "web").check_returncode()
+        if restarts:
+            h.restart()
+        assert program(verb) == "ok" and program("register", 2) == "ok", verb
+        assert ports() == [] and ports("--all") == [2], verb
+        assert program("free") == "ok"
+        until(lambda: ports() == [3])
+        successor.end()
+        until(lambda: ports("--all") == [])
+
+
+def so_it_does_while_kithd_is_frozen(h):
+    program = daemonize(h, h.program(1))
+    kith("drain", "web").check_returncode()
+    h.kithd.send_signal(signal.SIGSTOP)
+    assert program("timeout", 0) == "ok" and program("register", 2) != "ok"
+    h.kithd.send_signal(signal.SIGCONT)
+    until(lambda: program("look") == "ok" and ports("--all") == [2])
+    assert ports() == []
+
+
+def a_waiting_daemon_inherits_no_drain(h):
+    holder = h.program(1)
+    kith("drain", "web").check_returncode()
+    assert QUEUED in daemonize(h, h.program(2, QUEUED))("register", 3)
+    holder.end()
+    until(lambda: ports() == [3])
+
+
+def a_lookup_restores_a_daemon_in_another_namespace(h):
+    program = daemonize(h, h.program(1, prefix=unshare("-rn")))
+    h.restart()
+    assert program("look") == "ok" and ports() == [1]
+
+
+def no_daemon_restores_what_its_parent_freed(h):
+    program = h.program(1)
+    h.callback(program.stdin.close)
+    assert program("detach") == "ok"
+    program.wait()
+    until(lambda: ports("--all") == [])
+    assert program("look") == "ok" and ports("--all") == []
 
 
 def a_daemon_completes_a_registration(h):
@@ -256,6 +309,9 @@ TESTS = [
     freeing_deregisters_while_kithd_is_down, calls_without_time_complete_a_registration,
     heartbeats_decide_the_health, an_event_reaches_a_handler, a_limit_is_named_and_passes,
     one_user_has_room_for_its_workers, a_daemon_keeps_its_services, a_daemon_completes_a_registration,
+    a_daemon_keeps_the_drain_of_an_operator, so_it_does_while_kithd_is_frozen,
+    a_waiting_daemon_inherits_no_drain, a_lookup_restores_a_daemon_in_another_namespace,
+    no_daemon_restores_what_its_parent_freed,
 ]
 
 

@@ -325,6 +325,7 @@ static bool enqueue(struct kith_request *r, struct kith_definition *d)
 	int rc;
 
 	d->program.has_drained = own != NULL && own->program.has_drained;
+	d->program.is_heir |= own != NULL && own->program.is_heir;
 	if (!is_successor && (own == known || !d->program.has_drained))
 		return false;
 	rc = kith_offers_enqueue(offers, d, r->c);
@@ -371,6 +372,7 @@ void kith_services_register(struct kith_request *r)
 	d.owner = kith_access_owner(r);
 	d.client_pid = is_session ? r->caller.pid : 0;
 	d.program.is_lasting = is_session && kith_arg_flag(r, "lasting");
+	d.program.is_heir = is_session && kith_arg_flag(r, "inherited");
 	if (is_session && r->caller.has_uid)
 		kith_offers_identify(r->s->host.offers, r->caller.fd, &d);
 	if (!kith_owner_confine(r->s->host.offers, &d, &no)) {

@@ -177,6 +177,7 @@
  *	five seconds.
  *	With "lasting":true, the client of a session promises to keep its socket open after kithd has
  *	closed it. If another session has the id, the request is refused but queued (base/refusals.h).
+ *	"inherited":true marks an heir (query/services/offers_queue.h).
  *	CHECK: {"kind" (KITH_CHECK_KINDS),"target","interval_ms" (default 10000; of ttl: the time within
  *		which kith.check is to come),"timeout_ms" (default 10000),"passes","failures" (so many in
  *		a row change it; default 1),"warn_after" (so many failures make it a warning first),

@@ -35,6 +35,7 @@ struct kith_program {
 	uint64_t socket_inode, socket_cookie; /* of the client's end of the connection */
 	uint64_t process_inode;		      /* unlike a process id, it is never reused */
 	bool is_lasting;		      /* the argument "lasting" of kith.register */
+	bool is_heir;			      /* "inherited", until it has the id */
 	bool has_drained;		      /* the drain is the program's own; see offers_queue.h */
 };
 

@@ -242,6 +242,8 @@ static bool is_of_another(const struct kith_definition *old, const struct kith_d
 {
 	if (!kith_owner_eq(old->owner, d->owner))
 		return true;
+	if (d->program.is_heir && !old->program.has_drained && !old->is_stopping)
+		return false;
 	return old->origin == KITH_OFFER_SESSION && session != NULL && session != old->session &&
 	       !kith_offer_is_resumed_by(old, d->client_pid);
 }
@@ -268,6 +270,7 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 		return KITH_ENOMEM;
 	wanted->origin = origin;
 	wanted->session = session;
+	wanted->program.is_heir = false;
 	/* A new owner or client inherits neither the drain nor the results of the checks. Only a
 	 * program that is still stopping passes the operator's drain on. */
 	wanted->is_drained = old != NULL && old->is_drained &&

@@ -63,6 +63,9 @@ int kith_offers_enqueue(struct kith_offers *o, const struct kith_definition *d, 
 
 void kith_offers_dequeue_at(struct kith_offers *o, uint32_t place)
 {
+	for (uint32_t i = 0; i < o->queue_count; i++)
+		if (strcmp(o->queue[i]->id, o->queue[place]->id) == 0)
+			o->queue[i]->program.is_heir = false;
 	kith_mem_free(&o->alloc, o->queue[place]);
 	o->queue_count--;
 	for (uint32_t i = place; i < o->queue_count; i++)
@@ -130,6 +133,10 @@ bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id)
 
 	memcpy(same_id, old->id, sizeof(same_id));
 	old->session = NULL; /* so that the successor inherits nothing, even if both are awaited */
+	for (uint32_t i = 0; i < o->queue_count; i++)
+		if (o->queue[i]->program.is_heir && strcmp(o->queue[i]->id, same_id) == 0 &&
+		    kith_owner_eq(o->queue[i]->owner, old->owner) && promote(o, now, i))
+			return true;
 	for (uint32_t i = 0; i < o->queue_count; i++) {
 		if (strcmp(o->queue[i]->id, same_id) != 0 || !is_fit(o->queue[i]) ||
 		    !promote(o, now, i))

@@ -10,6 +10,11 @@
  *
  * The drain with which kith run stops its program is independent of the operator's: neither ends
  * the other, and the successor gets the id together with the operator's drain.
+ *
+ * An heir is a forked child that is about to close its parent's session. It is the same program, so
+ * it goes first, and keeps the operator's drain and the results of the checks. If another entry for
+ * the id leaves the queue first, the parent was only waiting, and the heir becomes a plain
+ * successor.
  */
 #ifndef KITH_QUERY_OFFERS_QUEUE_H
 #define KITH_QUERY_OFFERS_QUEUE_H

@@ -233,15 +233,15 @@ static void only_a_recognised_client_outlasts_the_grace(void **state)
 		kith_us uptime_s;
 		bool is_restored, stays;
 	} cases[] = {
-		{{5, PRESENT, 0, true, false}, 90000, true, true}, /* kithd was down for a day */
-		{{5, PRESENT, 0, true, false}, 20, false, false},  /* a reboot */
-		{{5, REUSED, 0, true, false}, 10001, false, false},
-		{{0, 0, PRESENT, true, false}, 10001, true, true},
-		{{0, 0, REUSED, true, false}, 10001, false, false},
-		{{0, 0, 0, true, false}, 10001, true, false},
-		{{5, PRESENT, 0, false, false}, 10001, true, true}, /* older clients */
-		{{5, REUSED, 0, false, false}, 10001, true, false},
-		{{0, 0, PRESENT, false, false}, 10001, true, false},
+		{{5, PRESENT, 0, true, false, false}, 90000, true, true}, /* kithd was down for a day */
+		{{5, PRESENT, 0, true, false, false}, 20, false, false},  /* a reboot */
+		{{5, REUSED, 0, true, false, false}, 10001, false, false},
+		{{0, 0, PRESENT, true, false, false}, 10001, true, true},
+		{{0, 0, REUSED, true, false, false}, 10001, false, false},
+		{{0, 0, 0, true, false, false}, 10001, true, false},
+		{{5, PRESENT, 0, false, false, false}, 10001, true, true}, /* older clients */
+		{{5, REUSED, 0, false, false, false}, 10001, true, false},
+		{{0, 0, PRESENT, false, false, false}, 10001, true, false},
 	};
 	struct kith_definition d = definition("a", 1);
 
