@@ -27,6 +27,7 @@ check "the floor stays calm while two thirds fall silent in turn" "$sim" swarm -
 check "a host without its epoch may return in the one that it left" "$sim" swarm --clear --seed 9330284
 check "a host that joins late has not yet seen the loss" "$sim" swarm --clear --seed 116
 check "an expired suspicion makes nobody a suspect" "$sim" swarm --clear --seed 84054
+check "a snapshot loads although an entry has lost its owner" "$sim" swarm --clear --seed 8429708
 check "a starved host finds a killed daemon behind its killed successor" \
 	"$sim" run --clear --seed 206 "$top_srcdir/tests/scenario/starved_kills.scn"
 "$sim" swarm --seed 7 --count 2 --log --marks >"$tmp/out" 2>&1

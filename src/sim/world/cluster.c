@@ -298,13 +298,12 @@ void cluster_config(struct cluster *c, uint32_t i, struct kith_config *cfg)
 	cfg->trace = c->opts.trace;
 }
 
-/* All once; how many were taken, and how many rest on what was not taken before them. */
-static size_t give_all_back(struct cluster *c, uint32_t i, size_t *waiting)
+/* Offers each entry once, and returns how many depend on an entry that has not loaded. */
+static size_t give_all_back(struct cluster *c, uint32_t i)
 {
 	struct cluster_node *n = &c->nodes[i];
-	size_t k, taken = 0;
+	size_t k, waiting = 0;
 
-	*waiting = 0;
 	for (k = n->kept_count; k-- > 0;) {
 		const struct kith_bytes entry = {n->kept[k].bytes, n->kept[k].len};
 		const int err = kith_node_restore(n->node, cluster_clock(c, i), entry);
@@ -312,18 +311,17 @@ static size_t give_all_back(struct cluster *c, uint32_t i, size_t *waiting)
 		CLUSTER_CHECK(c, err == 0 || err == KITH_EREPLAY || err == KITH_EEXPIRED ||
 				      err == KITH_EREVOKED || err == KITH_ECERT || err == KITH_ENOTFOUND,
 			      "kith_node_restore: %s", kith_strerror(err));
-		taken += err == 0 ? 1 : 0;
-		*waiting += err == KITH_ECERT || err == KITH_ENOTFOUND ? 1 : 0;
+		waiting += err == KITH_ECERT || err == KITH_ENOTFOUND ? 1 : 0;
 	}
-	return taken;
+	return waiting;
 }
 
 static void give_back(struct cluster *c, uint32_t i)
 {
-	size_t waiting;
+	size_t waiting, before = SIZE_MAX;
 
-	while (give_all_back(c, i, &waiting) > 0 && waiting > 0)
-		continue;
+	while ((waiting = give_all_back(c, i)) > 0 && waiting < before)
+		before = waiting;
 }
 
 int cluster_start_with(struct cluster *c, uint32_t i, const struct kith_config *cfg)
