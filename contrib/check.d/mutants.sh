@@ -83,7 +83,7 @@ plant "an authority can revoke another authority's member" src/core/trust/trust.
 plant "nodes do not wait for an heir's delegations" src/core/ingest/expel.c \
 	's/return cause->has_heir \&\&/return false \&\& cause->has_heir \&\&/'
 plant "a restart drops the member's services" src/core/services/catalogue.c \
-	's/if (has_left || !was_up || kith_offer_is_deleted(o))$/if (was_up || o != NULL)/'
+	's/if (has_left || !(was_up || n->retains_failed) || kith_offer_is_deleted(o))$/if (was_up || o != NULL)/'
 plant "a node ignores its own service record from another process" src/core/ingest/store_service.c \
 	's/^\tif (is_foreign)$/\tif (is_foreign \&\& n == NULL)/'
 plant "a suspect does not refute" src/core/local/own.c \
