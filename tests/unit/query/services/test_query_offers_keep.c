@@ -233,8 +233,11 @@ static void only_a_recognised_client_outlasts_the_grace(void **state)
 		kith_us uptime_s;
 		bool is_restored, stays;
 	} cases[] = {
-		{{5, PRESENT, 0, true, false, false}, 90000, true, true}, /* kithd was down for a day */
-		{{5, PRESENT, 0, true, false, false}, 20, false, false},  /* a reboot */
+		{{5, PRESENT, 0, true, false, false},
+		 90000,
+		 true,
+		 true}, /* kithd was down for a day */
+		{{5, PRESENT, 0, true, false, false}, 20, false, false}, /* a reboot */
 		{{5, REUSED, 0, true, false, false}, 10001, false, false},
 		{{0, 0, PRESENT, true, false, false}, 10001, true, true},
 		{{0, 0, REUSED, true, false, false}, 10001, false, false},
