@@ -16,6 +16,7 @@ import os
 import socket
 import struct
 import sys
+import zlib
 
 try:
     if "--openssl" in sys.argv:
@@ -367,7 +368,7 @@ MESSAGES = {
     28: "seen blob", 29: "quarantined", 30: "have depth blob", 31: "fetch blob",
     32: "verdicts id", 33: "failed epoch record_seq blob", 34: "differ flags blob",
     35: "gone mid epoch record_seq clock flags", 38: "stalled mid epoch relays", 41: "sender blob",
-    42: "no_tcp",
+    42: "no_tcp", 43: "keys blob item...",
 }
 
 
@@ -604,6 +605,14 @@ def check_messages(v):
     assert count > len(MESSAGES)
 
 
+def check_rotation(v):
+    s = v["drop"]
+    data, state = s["announcement"], s["before"] + s["announcement"] + s["keys"]
+    verify("kth.announce", cluster_id("vectors"), data[2:34], data[:-SIG_LEN], data[-SIG_LEN:])
+    assert [H(16, "kth.key", b"", s["keys"][at:at + 32]) for at in (0, 32)] == [data[47:63], data[67:83]]
+    assert zlib.crc32(state).to_bytes(4, "little") == s["crc"]
+
+
 CHECKS = (
     ("messages.txt", check_messages, "messages"),
     ("hashes.txt", check_hashes, "hashes, ids, signatures and the secrets' stream"),
@@ -613,6 +622,7 @@ CHECKS = (
     ("streams.txt", check_streams, "handshake, headers and frames"),
     ("records.txt", check_records, "signed records"),
     ("services.txt", check_services, "services"),
+    ("rotation.txt", check_rotation, "an announcement and its stored keys"),
 )
 
 

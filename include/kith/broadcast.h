@@ -141,6 +141,10 @@ KITH_API KITH_MUST_USE int kith_node_query_answer(struct kith_node *n, kith_us n
  * While it stays the same, the three *_next() functions have nothing new. It cannot fail. */
 KITH_API uint64_t kith_node_messages(const struct kith_node *n);
 
+/* Writes the node's own answer to KITH_QUERY_KEYS, and returns the number of ids. */
+KITH_API size_t kith_node_key_ids(const struct kith_node *n,
+				  uint8_t ids[KITH_CLUSTER_KEYS_MAX][KITH_KEY_ID_LEN]);
+
 #ifdef __cplusplus
 }
 #endif

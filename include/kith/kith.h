@@ -32,7 +32,7 @@ extern "C" {
 #endif
 
 #define KITH_PROTOCOL_MIN 1
-#define KITH_PROTOCOL_MAX 3 /* 2 accepts the delegation of a pool; 3 opens sealed queries */
+#define KITH_PROTOCOL_MAX 4 /* 2 accepts pools; 3 opens sealed queries; 4 rotates the cluster key */
 
 struct kith_node;
 

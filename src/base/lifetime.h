@@ -5,6 +5,9 @@
 
 #include <stdint.h>
 
+/* An expiry is no cause for a warning before only this part of the lifetime is left. */
+enum { KITH_LIFETIME_LAST_PART = 4 };
+
 /* The serial is the time of signing, unless the certificate had to outrank one with a serial in the
  * future. The lifetime is then unknown, and the shortest default one applies. */
 static inline int64_t kith_lifetime_s(uint64_t serial, uint32_t not_after, int64_t now_s)

@@ -151,6 +151,7 @@ libkith_core_la_SOURCES = \
 	%D%/node/node.h \
 	%D%/node/receive.c \
 	%D%/node/receive.h \
+	%D%/node/rotation_api.c \
 	%D%/node/share.h \
 	%D%/node/wiring.c \
 	%D%/node/wiring.h \
@@ -188,6 +189,8 @@ libkith_core_la_SOURCES = \
 	%D%/sync/defer.h \
 	%D%/sync/feedback.c \
 	%D%/sync/feedback.h \
+	%D%/sync/handout.c \
+	%D%/sync/handout.h \
 	%D%/sync/range.c \
 	%D%/sync/range.h \
 	%D%/sync/stock.c \
@@ -211,6 +214,8 @@ libkith_core_la_SOURCES = \
 	%D%/transport/stream.h \
 	%D%/transport/tree.c \
 	%D%/transport/tree.h \
+	%D%/trust/cluster_keys.c \
+	%D%/trust/cluster_keys.h \
 	%D%/trust/fact.c \
 	%D%/trust/fact.h \
 	%D%/trust/pool.c \

@@ -242,3 +242,10 @@ bool kith_node_renewal_pending(const struct kith_node *n, const struct kith_mid 
 
 	return p != NULL && kith_renew_is_pending(p);
 }
+
+size_t kith_node_key_ids(const struct kith_node *n, uint8_t ids[KITH_CLUSTER_KEYS_MAX][KITH_KEY_ID_LEN])
+{
+	for (size_t i = 0; i < n->gate_count; i++)
+		memcpy(ids[i], n->gates[i].id, KITH_KEY_ID_LEN);
+	return n->gate_count;
+}

@@ -39,6 +39,8 @@
 #define KITH_LABEL_KEPT_KEY "kth.kept.key"
 #define KITH_LABEL_KEPT "kth.kept"
 #define KITH_LABEL_ISSUED "kth.issued"
+#define KITH_LABEL_KEY_DIGEST "kth.key"
+#define KITH_LABEL_ANNOUNCEMENT "kth.announce"
 
 enum { KITH_LABEL_LEN = 16 };
 /* The label as it enters hashes and signatures: padded with zeros. */

@@ -4,6 +4,8 @@
 
 noinst_LTLIBRARIES += libkith_seal.la
 libkith_seal_la_SOURCES = \
+	%D%/announcement.c \
+	%D%/announcement.h \
 	%D%/certificate.c \
 	%D%/certificate.h \
 	%D%/datagram.c \
@@ -12,6 +14,8 @@ libkith_seal_la_SOURCES = \
 	%D%/hash.h \
 	%D%/identity.c \
 	%D%/identity.h \
+	%D%/keyring.c \
+	%D%/keyring.h \
 	%D%/relayed.c \
 	%D%/relayed.h \
 	%D%/scope.c \

@@ -18,6 +18,7 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"for", "TIME", "start no new seed after this much real time"},
 	{"log", NULL, "print each plan, fault and result"},
 	{"trace", NULL, "also print every decision of every node"},
+	{"same-key", NULL, "leave out the rotations of the cluster key"},
 	{"marks", NULL, "list the rare branches that no seed reached"},
 	SIM_CLEAR_FLAG,
 	{NULL, NULL, NULL},
@@ -36,12 +37,13 @@ struct order {
 	kith_us at_most;
 	bool tells;
 	struct look look;
-	bool is_clear;
+	bool is_clear, keeps_key;
 };
 
 static bool read_order(const struct sim_args *a, struct order *o)
 {
 	o->is_clear = sim_args_has(a, "clear");
+	o->keeps_key = sim_args_has(a, "same-key");
 	o->tells = sim_args_has(a, "log") || sim_args_has(a, "trace");
 	o->look = (struct look){.trace = sim_args_has(a, "trace")};
 	return sim_args_number(a, "seed", 0, UINT64_MAX, 1, &o->seed) &&
@@ -54,17 +56,22 @@ static bool read_order(const struct sim_args *a, struct order *o)
 static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 		     struct swarm_result *result)
 {
-	char replay[96], text[SWARM_PLAN_TEXT];
+	char replay[128], text[SWARM_PLAN_TEXT];
 	struct swarm_plan plan;
 	int len = snprintf(replay, sizeof(replay), "kith-sim swarm --seed %" PRIu64, seed);
 
 	if (o->hosts != 0)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --hosts %" PRIu64, o->hosts);
 	if (o->seconds != 0)
-		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --seconds %" PRIu64, o->seconds);
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --seconds %" PRIu64,
+				o->seconds);
+	if (o->keeps_key)
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --same-key");
 	if (o->is_clear)
 		snprintf(replay + len, sizeof(replay) - (size_t)len, " --clear");
 	swarm_plan(&plan, seed, (uint32_t)o->hosts, (kith_us)o->seconds * KITH_SECOND);
+	if (o->keeps_key)
+		plan.gaps[SWARM_ROTATE] = 0;
 	if (o->tells) {
 		swarm_plan_text(&plan, text);
 		printf("%s\n", text);

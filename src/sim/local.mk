@@ -69,6 +69,8 @@ libkith_sim_la_SOURCES = \
 	%D%/swarm/swarm_outsider.h \
 	%D%/swarm/swarm_plan.c \
 	%D%/swarm/swarm_plan.h \
+	%D%/swarm/swarm_rotation.c \
+	%D%/swarm/swarm_rotation.h \
 	%D%/swarm/swarm_scarcity.c \
 	%D%/swarm/swarm_scarcity.h \
 	%D%/swarm/swarm_strike.c \
@@ -99,6 +101,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/insider.h \
 	%D%/world/insider_act.c \
 	%D%/world/insider_act.h \
+	%D%/world/key_order.c \
+	%D%/world/key_order.h \
 	%D%/world/ledger.c \
 	%D%/world/ledger.h \
 	%D%/world/link.c \
@@ -121,6 +125,10 @@ libkith_sim_la_SOURCES = \
 	%D%/world/reach.h \
 	%D%/world/report.c \
 	%D%/world/report.h \
+	%D%/world/rotation.c \
+	%D%/world/rotation.h \
+	%D%/world/stored.c \
+	%D%/world/stored.h \
 	%D%/world/stability.c \
 	%D%/world/stability.h \
 	%D%/world/user_events.c \

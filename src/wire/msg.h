@@ -58,7 +58,8 @@
 	X(GONE, gone, 35, "Meqtf", "the member with this record failed or left so many milliseconds ago") \
 	X(STALLED, stalled, 38, "Mer", "this member accepts connections but does not answer") \
 	X(SENDER, sender, 41, "B", "the certificate of the origin of the user events that follow") \
-	X(NO_TCP, no_tcp, 42, "", "the sender of the ack cannot connect to the receiver")
+	X(NO_TCP, no_tcp, 42, "", "the sender of the ack cannot connect to the receiver") \
+	X(KEYS, keys, 43, "B*", "an announcement, and its cluster keys: key[32] ...")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,
@@ -74,7 +75,8 @@ enum {
 	KITH_HELLO_LEARNING = 1 << 3,  /* not ready, but in contact with a ready member */
 	KITH_HELLO_MAY_DEFER = 1 << 4, /* the caller can repeat its first question */
 	KITH_HELLO_LARGE = 1 << 5,     /* the caller's own catalogue is large */
-	KITH_HELLO_DEFERS = 1 << 6     /* the responder has skipped that question */
+	KITH_HELLO_DEFERS = 1 << 6,    /* the responder has skipped that question */
+	KITH_HELLO_KEYS = 1 << 7       /* the caller only wants the cluster keys */
 };
 /* Flag of `idle`. */
 enum { KITH_IDLE_CLOSING = 1 << 0 };

@@ -153,6 +153,10 @@ int kith_member_body_read(struct kith_bytes body, struct kith_member_body *m)
 		got.stored_serial = kith_rd_u64(&r);
 	got.claim.has_issuer = read_optional(&r, got.claim.issuer);
 	got.claim.has_digest = read_optional(&r, got.claim.digest);
+	if (got.claim.has_digest && kith_rd_left(&r) >= sizeof(got.key_number))
+		got.key_number = kith_rd_u64(&r);
+	if (got.key_number != 0 && memcmp(got.claim.digest, (uint8_t[16]){0}, 16) == 0)
+		got.claim.has_digest = false; /* the zeros only keep its place */
 	if (r.bad || !member_is_valid(&got))
 		return KITH_EMALFORMED;
 	*m = got;
@@ -193,8 +197,10 @@ int kith_member_body_write(const struct kith_member_body *m, uint8_t *out, size_
 		kith_wr_u64(&w, m->stored_serial);
 	if (m->claim.has_issuer)
 		kith_wr_bytes(&w, m->claim.issuer, sizeof(m->claim.issuer));
-	if (m->claim.has_issuer && m->claim.has_digest)
+	if (m->claim.has_issuer && (m->claim.has_digest || m->key_number != 0))
 		kith_wr_bytes(&w, m->claim.digest, sizeof(m->claim.digest));
+	if (m->claim.has_issuer && m->key_number != 0)
+		kith_wr_u64(&w, m->key_number);
 	if (w.bad)
 		return KITH_ETOOBIG;
 	*len = kith_wr_len(&w);

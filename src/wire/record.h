@@ -90,7 +90,7 @@ struct kith_issuer_claim {
  * port u16), 6 (ip[16], port u16), 7 (relay, a mid; reserved). A kind that is unknown here, or
  * reserved, is skipped by its length. Addresses are given as they stand: whoever dials one asks
  * kith_addr_is_usable() first. A stored serial u64 may follow the tags, then issuer[16], then
- * digest[16]. Further bytes belong to a later version and are skipped. */
+ * digest[16], then a key number u64. Further bytes belong to a later version and are skipped. */
 struct kith_member_body {
 	uint8_t session_pk[32];
 	uint8_t proto_min, proto_max;
@@ -104,6 +104,7 @@ struct kith_member_body {
 	struct kith_bytes tags; /* borrowed */
 	uint64_t stored_serial; /* of the certificate that the owner has on disk; 0: not reported */
 	struct kith_issuer_claim claim;
+	uint64_t key_number; /* of the announcement that the owner has on disk, or 0; only with an issuer */
 };
 /* KITH_EMALFORMED: a state out of range, min > max, more than KITH_ADDRS_MAX addresses, no usable
  * length, tags over KITH_TAGS_MAX or not a msgpack map of text to text. */

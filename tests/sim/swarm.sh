@@ -21,13 +21,20 @@ hash_of() {
 	"$sim" swarm --seed "$1" --log | sed -n 's/.* hash \([0-9a-f]*\)$/\1/p'
 }
 
+# A rotation would lead these seeds past the fault that each once found.
+found_by() { "$sim" swarm --clear --same-key --seed "$1"; }
+
 check "thirty seeds hold" "$sim" swarm --clear --seed 1 --count 30
-check "a cluster without zones learns that half of it is 1.3 s away" "$sim" swarm --clear --seed 7510107
-check "the floor stays calm while two thirds fall silent in turn" "$sim" swarm --clear --seed 6660038
-check "a host without its epoch may return in the one that it left" "$sim" swarm --clear --seed 9330284
-check "a host that joins late has not yet seen the loss" "$sim" swarm --clear --seed 116
-check "an expired suspicion makes nobody a suspect" "$sim" swarm --clear --seed 84054
-check "a snapshot loads although an entry has lost its owner" "$sim" swarm --clear --seed 8429708
+check "a cluster without zones learns that half of it is 1.3 s away" found_by 7510107
+check "the floor stays calm while two thirds fall silent in turn" found_by 6660038
+check "a host without its epoch may return in the one that it left" found_by 9330284
+check "a host that joins late has not yet seen the loss" found_by 116
+check "an expired suspicion makes nobody a suspect" found_by 84054
+check "a snapshot loads although an entry has lost its owner" found_by 8429708
+check "a first probe into another zone allows for a slow link within it" found_by 9130554
+check "a host joins soon after its seed has given it the key" "$sim" swarm --clear --seed 9230824
+check "a site that lost power fetches its missed events without waiting for digests" \
+	"$sim" run --clear --seed 102 "$top_srcdir/tests/scenario/thin_link.scn"
 check "a starved host finds a killed daemon behind its killed successor" \
 	"$sim" run --clear --seed 206 "$top_srcdir/tests/scenario/starved_kills.scn"
 "$sim" swarm --seed 7 --count 2 --log --marks >"$tmp/out" 2>&1

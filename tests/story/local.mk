@@ -23,6 +23,7 @@ quick_programs += %D%/story_lost
 quick_programs += %D%/story_ping
 quick_programs += %D%/story_queries
 quick_programs += %D%/story_relayed
+quick_programs += %D%/story_rotation
 quick_programs += %D%/story_symptoms
 quick_programs += %D%/story_ticket
 

@@ -9,6 +9,7 @@
 #include "sim/world/authorities.h"
 #include "sim/world/insider.h"
 #include "sim/world/process.h"
+#include "sim/world/rotation.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -244,6 +245,35 @@ static void a_file_moves_a_host_anywhere(void **state)
 	}
 }
 
+/* The checker fails the run if a host below the retired credential gets the key. */
+static void a_new_key_reaches_exactly_the_remaining_hosts(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 5800; seed < 5800 + TREES; seed++) {
+		struct tree t;
+
+		plant(&t, seed);
+		for (uint32_t by = 1; by <= CREDENTIALS; by++)
+			assert_int_equal(cluster_rotate(t.c, THIEF, by, 0), KITH_ECERT);
+		cluster_crash(t.c, THIEF);
+		assert_int_equal(
+			cluster_retire(t.c, 0, t.c->nodes[THIEF].issuer, CLUSTER_ROOT, CLUSTER_ANY),
+			0);
+		for (int step = 0; step < 3; step++) {
+			assert_int_equal(cluster_rotate(t.c, 0, CLUSTER_ROOT, 3600), 0);
+			cluster_run(t.c, 10 * S);
+			assert_true(cluster_is_step_confirmed(t.c, 0));
+		}
+		cluster_start(t.c, THIEF);
+		cluster_join(t.c, THIEF, 0);
+		cluster_start(t.c, NEWCOMER);
+		cluster_join(t.c, NEWCOMER, 0);
+		cluster_run(t.c, 5 * S);
+		assert_all_show_all(t.c);
+		cluster_free(&t.c);
+	}
+}
+
 static int deliver(struct cluster *c, uint32_t who, uint32_t by)
 {
 	uint8_t bytes[KITH_CERTIFICATE_MAX];
@@ -375,6 +405,7 @@ int main(void)
 		cmocka_unit_test(a_thief_harms_only_its_subtree),
 		cmocka_unit_test(the_cluster_delivers_what_the_rule_allows),
 		cmocka_unit_test(a_file_moves_a_host_anywhere),
+		cmocka_unit_test(a_new_key_reaches_exactly_the_remaining_hosts),
 		cmocka_unit_test(two_delegates_together_gain_nothing),
 		cmocka_unit_test(a_ticket_stays_one_if_a_delegate_adopts_its_key),
 		cmocka_unit_test(a_renewer_only_signs_certificates),

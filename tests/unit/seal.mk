@@ -12,6 +12,7 @@ unit_tests += \
 	%D%/seal/test_seal_session \
 	%D%/seal/test_seal_steps \
 	%D%/seal/test_seal_stream \
+	%D%/seal/test_seal_keyring \
 	%D%/seal/test_seal_vault \
 	%D%/seal/test_seal_vectors
 

@@ -4,6 +4,7 @@ unit_tests += \
 	%D%/sim/common/test_sim_args \
 	%D%/sim/world/test_sim_baseline \
 	%D%/sim/world/test_sim_deletions \
+	%D%/sim/world/test_sim_key_order \
 	%D%/sim/world/test_sim_link \
 	%D%/sim/world/test_sim_liveness \
 	%D%/sim/world/test_sim_stability \

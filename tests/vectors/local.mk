@@ -10,6 +10,7 @@ EXTRA_DIST += \
 	%D%/hashes.txt \
 	%D%/messages.txt \
 	%D%/records.txt \
+	%D%/rotation.txt \
 	%D%/services.txt \
 	%D%/sessions.txt \
 	%D%/streams.txt

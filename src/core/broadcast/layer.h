@@ -70,6 +70,12 @@ struct kith_broadcasts {
 	struct kith_bucket surveys, first_fetches, repairs;
 	struct kith_standstill standstill;
 	uint32_t announcements;
+	/* The far member that last listed an unknown origin among others; else a zero id. */
+	struct kith_far_source {
+		struct kith_mid mid;
+		kith_us listed_at;
+		uint32_t log_count; /* of this node, at that time */
+	} far_source;
 	struct kith_timer fetch, announce;
 
 	/* handoff.c */

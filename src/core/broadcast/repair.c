@@ -51,6 +51,38 @@ void kith_repair_add_digest(struct kith_node *n, struct kith_packet *pk)
 	kith_packet_add(pk, &(struct kith_msg){.kind = KITH_MSG_DIGEST, .blob = {bytes, SUM_LEN}});
 }
 
+/* Asks for the heads of the ranges that differ. */
+static void survey(struct kith_node *n, struct kith_peer *to)
+{
+	struct kith_broadcasts *b = n->broadcasts;
+	uint8_t ranges[KITH_EVENT_RANGES * SUM_LEN];
+
+	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S)) {
+		KITH_LIMIT(n, EVENT_RATE);
+		return;
+	}
+	for (int i = 0; i < KITH_EVENT_RANGES; i++)
+		kith_put_u32(ranges + SUM_LEN * i, b->digests[i]);
+	kith_courier_send(
+		n, to,
+		&(struct kith_msg){.kind = KITH_MSG_DIGEST, .blob = {ranges, sizeof(ranges)}});
+}
+
+/* A member's budget may serve only some of the first fetches, and digests from another zone
+ * are rare. So the node asks again as long as that brings new origins. */
+static void survey_far_source(struct kith_node *n)
+{
+	struct kith_broadcasts *b = n->broadcasts;
+	struct kith_peer *source = kith_peer_find(n, &b->far_source.mid);
+
+	if (source == NULL ||
+	    (b->announcements > 0 && n->now < b->far_source.listed_at + KITH_SECOND))
+		return;
+	b->far_source.mid = (struct kith_mid){{0}};
+	if (kith_peer_is_up(source) && b->logs.count > b->far_source.log_count)
+		survey(n, source);
+}
+
 void kith_repair_announce(struct kith_node *n)
 {
 	n->broadcasts->announcements = ANNOUNCEMENTS;
@@ -73,6 +105,7 @@ void kith_repair_on_announce(struct kith_node *n, void *owner)
 	}
 	if (--b->announcements > 0)
 		kith_timer_set(n, &b->announce, n->now + ANNOUNCE_GAP);
+	survey_far_source(n);
 }
 
 static bool take_reply(struct kith_node *n)
@@ -124,9 +157,8 @@ static void send_heads(struct kith_node *n, struct kith_peer *to, const uint8_t 
 void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
 {
 	struct kith_broadcasts *b = n->broadcasts;
-	uint8_t ranges[KITH_EVENT_RANGES * SUM_LEN];
 
-	if (m->blob.len == sizeof(ranges) && take_reply(n))
+	if (m->blob.len == KITH_EVENT_RANGES * SUM_LEN && take_reply(n))
 		send_heads(n, from, m->blob.p);
 	if (m->blob.len != SUM_LEN)
 		return;
@@ -139,15 +171,7 @@ void kith_repair_digest_in(struct kith_node *n, struct kith_peer *from, const st
 	if (!kith_partner_may_repair(n, from) &&
 	    !kith_partner_is_stuck(n, &b->standstill, kith_get_u32(m->blob.p) - digest_sum(b)))
 		return;
-	if (!kith_bucket_take(&b->surveys, n->now, SURVEYS_PER_S, SURVEYS_PER_S)) {
-		KITH_LIMIT(n, EVENT_RATE);
-		return;
-	}
-	for (int i = 0; i < KITH_EVENT_RANGES; i++)
-		kith_put_u32(ranges + SUM_LEN * i, b->digests[i]);
-	kith_courier_send(
-		n, from,
-		&(struct kith_msg){.kind = KITH_MSG_DIGEST, .blob = {ranges, sizeof(ranges)}});
+	survey(n, from);
 }
 
 static void send_fetch(struct kith_node *n, struct kith_peer *to, const struct kith_mid *origin,
@@ -188,6 +212,9 @@ void kith_repair_heads_in(struct kith_node *n, struct kith_peer *from, const str
 		log = kith_journal_find(n, &mid, epoch);
 		if (log != NULL ? seq <= log->delivered : !kith_journal_admits(n, &mid, epoch))
 			continue;
+		if (busy != NULL && log == NULL && kith_zone_is_remote(n, from))
+			n->broadcasts->far_source = (struct kith_far_source){
+				from->record->mid, n->now, n->broadcasts->logs.count};
 		busy = m->blob.p + at;
 		if (log != NULL)
 			kith_repair_expect(n, log, from, seq);

@@ -48,7 +48,7 @@ void kith_join_start(struct kith_node *n);
 void kith_join_stop(struct kith_node *n);
 /* Somebody failed or left: perhaps nobody is left, so seeds are asked again. */
 void kith_join_wake(struct kith_node *n);
-/* The local address changed: seeds that were unreachable are dialled again at once. */
+/* The local address or key changed: seeds that were unreachable are dialled again at once. */
 void kith_join_retry(struct kith_node *n);
 /* A sync is complete. A node that is still waiting dials its unanswered seeds soon. */
 void kith_join_hurry(struct kith_node *n);

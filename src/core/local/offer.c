@@ -361,10 +361,18 @@ static int withdraw(struct kith_node *n, struct kith_service_pending *o,
 	return r;
 }
 
-/* Nothing of it is offered any longer. */
+/* Until this process has signed its services, members may list them as passing, from before a restart. */
+static bool has_begun_signing(const struct kith_node *n)
+{
+	return kith_own_is_started(n) && n->offers->epoch == n->own->epoch;
+}
+
+/* Nothing of it is offered any longer. The bound is for a node that cannot start. */
 static int drop(struct kith_node *n, struct kith_service_pending *o)
 {
-	if (o->is_said || (kith_own_is_started(n) && kith_catalogue_find(n, n->own->peer, o->key) != NULL))
+	if (o->is_said ||
+	    (kith_own_is_started(n) && kith_catalogue_find(n, n->own->peer, o->key) != NULL) ||
+	    (!has_begun_signing(n) && n->offers->withdrawn + 1 < KITH_SERVICES_DELETED))
 		return withdraw(n, o, o->key);
 	take_out(n, o); /* nobody has heard of it */
 	return 0;
@@ -388,11 +396,10 @@ static int drop_parts(struct kith_node *n, const uint8_t service[KITH_SERVICE_KE
 	return r;
 }
 
-/* Until this process has signed its services, members may list them as passing, from before a restart. */
 static bool is_bad_news(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY],
 			enum kith_severity severity)
 {
-	if (!kith_own_is_started(n) || n->offers->epoch != n->own->epoch)
+	if (!has_begun_signing(n))
 		return severity > KITH_SEVERITY_PASSING;
 	return kith_offer_is_worsened(kith_catalogue_find(n, n->own->peer, key), severity);
 }

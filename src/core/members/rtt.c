@@ -106,6 +106,20 @@ kith_us kith_rtt_possible_us(const struct kith_node *n, const struct kith_peer *
 	return t != NULL && t->rtt_us >= 0 ? t->rtt_us : n->zones->list[p->zone].rtts.farthest_us;
 }
 
+/* Another zone is probed too rarely to know its extent. */
+kith_us kith_rtt_cautious_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_talk *t = kith_talk_of(n, p);
+	kith_us longest_us = kith_rtt_possible_us(n, p);
+
+	if (kith_zone_is_near(n, p) || (t != NULL && t->rtt_us >= 0))
+		return longest_us;
+	for (size_t i = 0; i <= KITH_ZONES_MAX; i++)
+		if (n->zones->list[i].present > 0)
+			longest_us = kith_us_max(longest_us, n->zones->list[i].rtts.farthest_us);
+	return longest_us;
+}
+
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p)
 {
 	return timeout_for(n, &n->zones->list[p->zone].rtts, kith_rtt_expected_us(n, p));

@@ -36,6 +36,8 @@ void kith_rtt_note_answer(struct kith_node *n, const struct kith_peer *p, bool i
 kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *p);
 /* Returns the round trip to p, or the longest recent one of its path if p has no sample yet. */
 kith_us kith_rtt_possible_us(const struct kith_node *n, const struct kith_peer *p);
+/* The same, but for a member of another zone without a sample, the longest of all paths. */
+kith_us kith_rtt_cautious_us(const struct kith_node *n, const struct kith_peer *p);
 /* Returns Td, the time in which two pings of p should be answered. */
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p);
 /* Returns the share of slow answers among the last 32 on p's path. */

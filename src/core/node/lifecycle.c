@@ -96,5 +96,7 @@ void kith_lifecycle_on_sweep(struct kith_node *n, void *owner)
 	(void)owner;
 	kith_peers_sweep(n);
 	kith_expel_on_sweep(n);
+	kith_cluster_keys_sweep(n);
+	kith_handout_confirm(n);
 	kith_join_dial_lost(n);
 }

@@ -393,4 +393,6 @@ void kith_message_in(struct kith_node *n, struct kith_peer *from, struct kith_by
 		kith_trace_dropped(n, KITH_DROPPED_MALFORMED, from);
 	}
 	n->rules->heard(n, from);
+	if (helper == NULL)
+		kith_handout_heard(n, from);
 }

@@ -19,16 +19,6 @@
 
 /* --- life ----------------------------------------------------------------------------------- */
 
-static void set_cluster_keys(struct kith_node *n, const uint8_t (*keys)[KITH_KEY_LEN], uint8_t count)
-{
-	uint8_t i;
-
-	kith_wipe(n->gates, sizeof(n->gates));
-	for (i = 0; i < count; i++)
-		kith_gate_make(&n->gates[i], keys[i], &n->cid);
-	n->gate_count = count;
-}
-
 static void copy_config(struct kith_node *n, const struct kith_config *c, kith_us now,
 			int64_t unix_ms)
 {
@@ -42,7 +32,7 @@ static void copy_config(struct kith_node *n, const struct kith_config *c, kith_u
 	n->clock_unix_ms = unix_ms;
 	n->is_clock_trusted = true; /* until the host says otherwise */
 	kith_cid_make(&n->cid, c->cluster);
-	set_cluster_keys(n, c->cluster_keys, c->cluster_key_count);
+	kith_cluster_keys_configure(n, c->cluster_keys, c->cluster_key_count);
 	kith_rng_init(&n->rng, c->choice_seed);
 	kith_secret_init(&n->secret, c->secret_seed);
 }
@@ -125,6 +115,7 @@ void kith_node_free(struct kith_node **np)
 	kith_tombs_fini(n);
 	kith_words_fini(n);
 	kith_trust_fini(n);
+	kith_cluster_keys_fini(n);
 	kith_expel_fini(n);
 	kith_own_fini(n);
 	kith_gossip_fini(n);
@@ -240,7 +231,7 @@ int kith_node_cluster_keys(struct kith_node *n, const uint8_t (*keys)[KITH_KEY_L
 {
 	if (keys == NULL || count == 0 || count > KITH_CLUSTER_KEYS_MAX)
 		return KITH_EINVAL;
-	set_cluster_keys(n, keys, (uint8_t)count);
+	kith_cluster_keys_configure(n, keys, (uint8_t)count);
 	return 0;
 }
 

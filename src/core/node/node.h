@@ -59,11 +59,13 @@
 #include "core/services/catalogue.h"
 #include "core/sync/border.h"
 #include "core/sync/feedback.h"
+#include "core/sync/handout.h"
 #include "core/sync/sync.h"
 #include "core/transport/crossing.h"
 #include "core/transport/gossip.h"
 #include "core/transport/packet.h"
 #include "core/transport/stream.h"
+#include "core/trust/cluster_keys.h"
 #include "core/trust/rumor.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
@@ -76,6 +78,7 @@ struct kith_node_block {
 	struct kith_own own;
 	struct kith_words words;
 	struct kith_trust trust;
+	struct kith_cluster_keys cluster_keys;
 	struct kith_gossip gossip;
 	struct kith_crossing crossing;
 	struct kith_border border;
@@ -109,6 +112,7 @@ struct kith_node_block {
 	struct kith_feedback_state feedback;
 	struct kith_symptoms symptoms;
 	struct kith_syncs syncs;
+	struct kith_handouts handouts;
 	struct kith_packets packets;
 	struct kith_leave leave;
 	struct kith_kept kept;

@@ -293,6 +293,17 @@ void kith_receive_removed(struct kith_node *n, struct kith_bytes record)
 		dial_removed(n, &head.owner, &body.addrs[0]);
 }
 
+/* The sender of such an INTRO gets the current key with its first stream, so it needs no report. */
+static bool is_of_key_in_grace(const struct kith_node *n, const uint8_t *buf)
+{
+	const struct kith_gate *gates[KITH_ANNOUNCED_KEYS_MAX];
+
+	for (uint32_t i = kith_cluster_keys_in_grace(n, gates); i-- > 0;)
+		if (gates[i]->hint == buf[1])
+			return true;
+	return false;
+}
+
 static void intro_in(struct kith_node *n, const struct kith_addr *from, const uint8_t *buf)
 {
 	uint8_t scratch[KITH_INTRO_SEALED_MAX];
@@ -302,7 +313,9 @@ static void intro_in(struct kith_node *n, const struct kith_addr *from, const ui
 	const int r = kith_intro_open(n->gates, n->gate_count, buf, scratch, &in);
 
 	if (r != 0) {
-		if (r == KITH_EKEY)
+		if (r == KITH_EKEY && is_of_key_in_grace(n, buf))
+			KITH_DROP(n, unknown_key);
+		else if (r == KITH_EKEY)
 			KITH_DROP_FROM(n, KEY, unknown_key, from);
 		else if (r == KITH_EAUTH)
 			KITH_DROP(n, bad_tag);

@@ -43,7 +43,7 @@ static bool stream_frame(struct kith_node *n, struct kith_stream *s, struct kith
 {
 	if (s->purpose == KITH_STREAM_FOR_IDLE)
 		return kith_idle_on_frame(n, s, plain);
-	if (s->sync->is_initiator || s->sync->hello_seen || s->is_revoked ||
+	if (s->sync->is_initiator || s->sync->hello_seen || s->is_revoked || s->is_in_grace ||
 	    !kith_idle_is_request(plain))
 		return kith_sync_frame(n, s, plain);
 	kith_sync_free(n, &s->sync);
@@ -89,8 +89,17 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 			kith_gone_reached(n, p);
 		if (p != NULL && p->status == KITH_STATUS_FAILED) /* perhaps only TCP passes */
 			n->rules->heard(n, p);
+		if (p != NULL)
+			kith_handout_heard(n, p);
 	}
 	kith_stream_end(n, s, result, false);
+}
+
+static void stream_closing(struct kith_node *n, const struct kith_stream *s,
+			   enum kith_seed_result result)
+{
+	kith_feedback_on_end(n, s, result);
+	kith_handout_on_end(n, s, result);
 }
 
 /* Reports the result to the part that dialled. */
@@ -122,7 +131,7 @@ static const struct kith_stream_hooks stream_hooks = {
 	.frame = stream_frame,
 	.failure = stream_failure,
 	.writable = stream_writable,
-	.closing = kith_feedback_on_end,
+	.closing = stream_closing,
 	.release = kith_sync_free,
 	.closed = stream_closed,
 };
@@ -137,6 +146,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->own = &b->own;
 	n->words = &b->words;
 	n->trust = &b->trust;
+	n->cluster_keys = &b->cluster_keys;
 	n->gossip = &b->gossip;
 	n->crossing = &b->crossing;
 	n->border = &b->border;
@@ -170,6 +180,7 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->feedback = &b->feedback;
 	n->symptoms = &b->symptoms;
 	n->syncs = &b->syncs;
+	n->handouts = &b->handouts;
 	n->packets = &b->packets;
 	n->leave = &b->leave;
 	n->kept = &b->kept;

@@ -80,6 +80,7 @@ struct kith_node {
 	struct kith_own *own;
 	struct kith_words *words;
 	struct kith_trust *trust;
+	struct kith_cluster_keys *cluster_keys;
 	struct kith_gossip *gossip;
 
 	/* members/ */
@@ -129,6 +130,7 @@ struct kith_node {
 	struct kith_feedback_state *feedback;
 	struct kith_symptoms *symptoms;
 	struct kith_syncs *syncs;
+	struct kith_handouts *handouts;
 	struct kith_border *border;
 
 	/* broadcast/ */

@@ -100,6 +100,7 @@ void kith_feedback_on_end(struct kith_node *n, const struct kith_stream *s,
 	if (s->purpose != KITH_STREAM_FOR_PEER && s->is_proven)
 		n->feedback->hangups = 0;
 	else if (s->state == KITH_STREAM_WAITS_M2 && s->rx_len == 0 && result == KITH_SEED_CLOSED &&
+		 s->purpose != KITH_STREAM_FOR_OUTDATED &&
 		 s->purpose != KITH_STREAM_FOR_LOST) /* a stranger may have that address by now */
 		n->feedback->hangups++;
 }

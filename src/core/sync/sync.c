@@ -16,6 +16,7 @@
 #include "core/services/catalogue.h"
 #include "core/sync/compare.h"
 #include "core/sync/feedback.h"
+#include "core/sync/handout.h"
 #include "core/sync/range.h"
 #include "core/sync/stock.h"
 #include "core/transport/stream.h"
@@ -128,7 +129,7 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	y->peer_flags = (uint32_t)m->f;
 	y->peer_members = m->o;
 	kith_peers_expect(n, m->o);
-	return m->p >= KITH_PROTOCOL_MIN && kith_defer_on_hello(n, s);
+	return m->p >= KITH_PROTOCOL_MIN && kith_handout_on_hello(n, s, m) && kith_defer_on_hello(n, s);
 }
 
 static bool on_need(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
@@ -168,12 +169,14 @@ static void take(struct kith_node *n, struct kith_stream *s, struct kith_bytes c
 {
 	const uint64_t expired = n->stats.drops.record_expired;
 	const uint64_t full = n->stats.drops.table_full;
+	uint8_t drops[sizeof(n->stats.drops)];
 	const uint32_t services = n->catalogue->count;
 	const enum kith_store_way way = is_its_own(s, record) ? KITH_STORE_BY_OWNER
 							      : KITH_STORE_BY_SYNC;
 
-	if (s->is_revoked)
+	if (s->is_revoked || s->is_in_grace)
 		return;
+	memcpy(drops, &n->stats.drops, sizeof(drops));
 	switch (kith_store_record(n, kith_peer_find(n, &s->peer), certificate, record, way)) {
 	case KITH_STORE_NEWS:
 		s->sync->news++;
@@ -183,6 +186,9 @@ static void take(struct kith_node *n, struct kith_stream *s, struct kith_bytes c
 		break;
 	case KITH_STORE_FORGED:
 		s->sync->forged++;
+		break;
+	case KITH_STORE_BAD: /* every other reason is counted */
+		s->sync->has_lost_record |= memcmp(drops, &n->stats.drops, sizeof(drops)) == 0;
 		break;
 	default:
 		break;
@@ -236,7 +242,7 @@ static bool on_record(struct kith_node *n, struct kith_stream *s, const struct k
 
 static bool on_gone(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
 {
-	if (!s->is_revoked)
+	if (!s->is_revoked && !s->is_in_grace)
 		kith_gone_on_report(n, &s->peer, m);
 	return true;
 }
@@ -280,7 +286,7 @@ static const struct {
 	{KITH_MSG_NEED, on_need},   {KITH_MSG_OWNER, on_owner}, {KITH_MSG_BUSY, on_busy},
 	{KITH_MSG_FULL, on_full},   {KITH_MSG_SERVICES, kith_stock_compare},
 	{KITH_MSG_END, on_end},     {KITH_MSG_SEEN, kith_feedback_on_seen},
-	{KITH_MSG_GONE, on_gone},
+	{KITH_MSG_GONE, on_gone},   {KITH_MSG_KEYS, kith_handout_on_keys},
 };
 
 static bool handle(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)

@@ -16,6 +16,7 @@
 #include "core/services/catalogue.h"
 #include "core/sync/compare.h"
 #include "core/sync/feedback.h"
+#include "core/sync/handout.h"
 #include "core/sync/stock.h"
 #include "core/transport/stream.h"
 #include "core/trust/fact.h"
@@ -62,6 +63,8 @@ static void add_hello(struct kith_node *n, const struct kith_stream *s, struct f
 			     .o = s->is_revoked ? 0 : n->peers->count,
 			     .f = kith_partner_hello_flags(n) | kith_defer_hello_flags(n, s)};
 
+	if (s->purpose == KITH_STREAM_FOR_KEYS)
+		m.f |= KITH_HELLO_KEYS;
 	if (!s->is_revoked) {
 		kith_peers_make_root(n, root);
 		kith_words_digest(n, trust);
@@ -82,6 +85,16 @@ static bool add_words(struct kith_node *n, struct kith_stream *s, struct frame *
 	     y->word_at++)
 		if (m.blob.len > 0 && !add(f, &m))
 			return false;
+	return true;
+}
+
+static bool add_keys(const struct kith_node *n, struct kith_stream *s, struct frame *f)
+{
+	struct kith_msg m;
+
+	if (kith_handout_message(n, s, &m) && !add(f, &m))
+		return false;
+	s->sync->owes_keys = false;
 	return true;
 }
 
@@ -291,10 +304,13 @@ static bool fill(struct kith_node *n, struct kith_stream *s, struct frame *f)
 			add(f, &full);
 	}
 	if (y->refusal == KITH_SEED_BUSY && !y->is_initiator && !y->busy_sent) {
-		add_busy(n, s, f);
+		if (y->is_handout)
+			add(f, &(struct kith_msg){.kind = KITH_MSG_BUSY});
+		else
+			add_busy(n, s, f);
 		y->busy_sent = true;
 	}
-	if (!add_words(n, s, f))
+	if (!add_words(n, s, f) || !add_keys(n, s, f))
 		return false;
 	if (y->is_deferred)
 		return add_deferral(n, s, f);
@@ -354,6 +370,8 @@ bool kith_sync_pump(struct kith_node *n, struct kith_stream *s)
 			kith_sync_hand_over(y);
 		kith_stream_send(n, s, f.p, f.len, y->is_over);
 	}
+	if (y->is_handout)
+		kith_wipe(f.p, f.room);
 	kith_mem_free(&n->alloc, f.p);
 	return y->is_over;
 }

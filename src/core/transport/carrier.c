@@ -12,7 +12,7 @@
 #include "wire/record_id.h"
 #include <string.h>
 
-enum { LIFE_PERIODS = 10, BACKUP_BURST = 32, REMINDER_PERIODS = 4 };
+enum { LIFE_PERIODS = 10, BACKUP_BURST = 32, REMINDER_PERIODS = 4, REMINDING_MEMBERS = 64 };
 
 /* A copy waits until the tree has shown whether other members have news too. An announcement waits
  * until the copy can have spread in the far zone. */
@@ -147,13 +147,23 @@ void kith_carrier_introduce(struct kith_node *n)
 		kith_carrier_send(n, &services->table[i].record->fact, KITH_LANE_SERVICE);
 }
 
+/* The repair of a burst belongs to the repairers. In a large zone only a sample of the members
+ * remind, so that the cost on the link does not grow with the zone. */
+static bool should_remind(const struct kith_node *n)
+{
+	return n->crossing->drained_at[KITH_PARCEL_BULK] <= n->now + lone_us &&
+	       n->own->peer->record->mid.b[3] * n->zones->near / 256 < REMINDING_MEMBERS;
+}
+
 static void note_service(struct kith_node *n, const struct kith_fact *record)
 {
 	struct kith_reminder *last = &n->crossing->last_service;
 	struct kith_record_id id;
 
 	last->noted_at = n->now;
-	last->len = kith_record_id_of(record->raw, &id) ? kith_record_id_write(&id, last->blob) : 0;
+	last->len = should_remind(n) && kith_record_id_of(record->raw, &id)
+			    ? kith_record_id_write(&id, last->blob)
+			    : 0;
 }
 
 static void note_event(struct kith_node *n, struct kith_bytes head)
@@ -162,7 +172,7 @@ static void note_event(struct kith_node *n, struct kith_bytes head)
 
 	KITH_ASSERT(head.len <= sizeof(last->blob));
 	last->noted_at = n->now;
-	last->len = head.len;
+	last->len = should_remind(n) ? head.len : 0;
 	memcpy(last->blob, head.p, head.len);
 }
 
@@ -173,10 +183,8 @@ void kith_carrier_remind(struct kith_node *n, struct kith_peer *to, enum kith_ms
 	const kith_us age_us = n->now - last->noted_at;
 	struct kith_packet pk;
 
-	/* A burst may still be under way, and its repair belongs to the repairers. */
 	if (last->len == 0 || age_us < kith_rtt_timeout(n, to) ||
-	    age_us > REMINDER_PERIODS * n->timing.period ||
-	    n->crossing->drained_at[KITH_PARCEL_BULK] > last->noted_at + lone_us ||
+	    age_us > REMINDER_PERIODS * n->timing.period || kith_crossing_backlog_us(n) > 0 ||
 	    !kith_packet_begin_for(n, &pk, to, KITH_TRAFFIC_DATA))
 		return;
 	if (kith_packet_add(&pk, &(struct kith_msg){.kind = kind, .blob = {last->blob, last->len}}))

@@ -171,14 +171,15 @@ static bool shrink(const struct kith_node *n, struct kith_send_window *w, const 
 	return true;
 }
 
-/* Many senders fill a link even with one datagram each, so the smallest window also pauses. A queue
- * of the node's own single datagram needs no pause. A sole sender counts only the delay that its
- * burst adds, because a longer route or jitter would otherwise hold it to one datagram in a round
- * trip. */
+/* Many senders fill a link even with one datagram each, so the smallest window also pauses. A delay
+ * beyond the backlog may have other causes, such as a busy receiver, and adds no pause. A sole
+ * sender counts only the delay that its burst adds, because a longer route or jitter would
+ * otherwise hold it to one datagram in a round trip. */
 static void follow_queue(struct kith_node *n, struct kith_send_window *w, const struct flight *f,
 			 const struct kith_rtts *path)
 {
-	const bool is_shared = kith_crossing_backlog_us(n) > 0;
+	const kith_us backlog_us = kith_crossing_backlog_us(n);
+	const bool is_shared = backlog_us > 0;
 	kith_us queue_us;
 
 	w->losses = 0;
@@ -192,7 +193,9 @@ static void follow_queue(struct kith_node *n, struct kith_send_window *w, const 
 	else if (w->size > 1)
 		(void)shrink(n, w, f);
 	else if (is_shared)
-		w->paused_until = n->now + kith_us_min(PAUSE_QUEUES * queue_us, backlog_max_us / 2);
+		w->paused_until =
+			n->now + kith_us_min(PAUSE_QUEUES * kith_us_min(queue_us, backlog_us),
+					     backlog_max_us / 2);
 }
 
 void kith_crossing_on_got(struct kith_node *n, const struct kith_peer *from, uint32_t put_id)

@@ -6,6 +6,7 @@
 #include "core/members/trace.h"
 #include "core/runtime/state.h"
 #include "core/transport/stream.h"
+#include "core/trust/cluster_keys.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include "seal/certificate.h"
@@ -64,7 +65,8 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 		return is_self_mid(n, &mid) ? KITH_SEED_JOINED : KITH_SEED_UNTRUSTED;
 	if (is_self_mid(n, &mid))
 		return KITH_SEED_SELF;
-	if ((s->purpose == KITH_STREAM_FOR_SYNC || s->purpose == KITH_STREAM_FOR_PROBE) &&
+	if ((s->purpose == KITH_STREAM_FOR_SYNC || s->purpose == KITH_STREAM_FOR_PROBE ||
+	     s->purpose == KITH_STREAM_FOR_KEYS) &&
 	    memcmp(mid.b, s->want.b, sizeof(mid.b)) != 0)
 		return KITH_SEED_UNTRUSTED;
 	s->peer = mid;
@@ -90,11 +92,38 @@ static bool m1_is_replayed(struct kith_node *n, const uint8_t *nonce)
 	return false;
 }
 
+static const struct kith_gate *gate_for(struct kith_node *n, const struct kith_stream *s)
+{
+	const struct kith_gate *gates[KITH_ANNOUNCED_KEYS_MAX];
+	const uint32_t count =
+		s->purpose == KITH_STREAM_FOR_OUTDATED ? kith_cluster_keys_in_grace(n, gates) : 0;
+
+	return count > 0 ? gates[kith_rng_below(&n->rng, count)] : &n->gates[0];
+}
+
+static int open_m1(struct kith_node *n, struct kith_stream *s)
+{
+	const struct kith_gate *gates[KITH_ANNOUNCED_KEYS_MAX];
+	int r = kith_hs_m1(s->hs, &n->cid, n->gates, n->gate_count, s->rx);
+
+	s->is_in_grace = r == KITH_EKEY;
+	for (uint32_t i = kith_cluster_keys_in_grace(n, gates); r == KITH_EKEY && i-- > 0;)
+		r = kith_hs_m1(s->hs, &n->cid, gates[i], 1, s->rx);
+	return r;
+}
+
+/* A thief may hold a dropped key, so those keys share a small bucket of their own. */
+static bool charge_handshake(struct kith_node *n, const struct kith_stream *s)
+{
+	return s->is_in_grace ? kith_bucket_take(&n->cluster_keys->grace_handshakes, n->now, 10, 50)
+			      : kith_bucket_take(&n->streams->handshakes, n->now, 500, 1000);
+}
+
 void kith_handshake_begin(struct kith_node *n, struct kith_stream *s)
 {
 	uint8_t m1[KITH_M1_LEN];
 
-	kith_hs_start(s->hs, &n->cid, &n->gates[0], &n->secret, n->own->secrets->session.siv_key,
+	kith_hs_start(s->hs, &n->cid, gate_for(n, s), &n->secret, n->own->secrets->session.siv_key,
 		      m1);
 	/* The rival's address may lead back to this process, which must then refuse the call. */
 	if (s->purpose == KITH_STREAM_FOR_RIVAL)
@@ -111,7 +140,7 @@ bool kith_handshake_m1(struct kith_node *n, struct kith_stream *s)
 	size_t len;
 	int r;
 
-	r = kith_hs_m1(s->hs, &n->cid, n->gates, n->gate_count, s->rx);
+	r = open_m1(n, s);
 	if (r == KITH_EKEY)
 		KITH_DROP_FROM(n, KEY, unknown_key, &s->addr);
 	if (r != 0 || m1_is_replayed(n, s->rx + 4)) {
@@ -119,7 +148,7 @@ bool kith_handshake_m1(struct kith_node *n, struct kith_stream *s)
 		return false;
 	}
 	/* The bucket comes after the gate, so that a stranger cannot drain it. */
-	if (!kith_bucket_take(&n->streams->handshakes, n->now, 500, 1000)) {
+	if (!charge_handshake(n, s)) {
 		KITH_DROP(n, stream_rate);
 		kith_stream_end(n, s, KITH_SEED_CLOSED, false);
 		return false;

@@ -309,6 +309,8 @@ static bool take_frame(struct kith_node *n, struct kith_stream *s, size_t len)
 		kith_pace_on_frame(n, s);
 		ok = n->stream_hooks->frame(n, s, bytes);
 	}
+	if (s->sync != NULL && s->purpose != KITH_STREAM_FOR_PEER)
+		kith_wipe(plain, plain_len); /* it may hold cluster keys */
 	kith_mem_free(&n->alloc, plain);
 	if (!ok) {
 		KITH_DROP(n, stream_frame);

@@ -26,6 +26,8 @@ enum kith_stream_purpose {
 	KITH_STREAM_FOR_PROBE, /* of a known member, by a round or a ping; over after m2 */
 	KITH_STREAM_FOR_RIVAL, /* the same, of another process with the local identity */
 	KITH_STREAM_FOR_IDLE,  /* dialled or accepted; no deadline once open (core/detector/idle.h) */
+	KITH_STREAM_FOR_KEYS,  /* fetches the cluster keys from a known member (core/sync/handout.h) */
+	KITH_STREAM_FOR_OUTDATED, /* like LOST, but dialled with a dropped cluster key */
 	KITH_STREAM_FOR_PEER   /* accepted */
 };
 enum kith_stream_state {
@@ -48,6 +50,7 @@ struct kith_stream {
 	struct kith_mid peer; /* who is there, once proven */
 	bool is_proven;
 	struct kith_cert_fact *certificate; /* owned reference; its own, which counts */
+	bool is_in_grace; /* the caller used a dropped cluster key, and may only fetch the current one */
 	bool is_revoked; /* it is expelled: it is told so, and that is all */
 	struct kith_mid cause; /* if so: whom the words name that it is told */
 	struct kith_handshake *hs;  /* owned, until open; secret */

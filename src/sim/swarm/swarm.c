@@ -7,6 +7,7 @@
 #include "sim/swarm/marks.h"
 #include "sim/world/offers.h"
 #include "sim/world/report.h"
+#include "sim/world/rotation.h"
 #include "sim/world/stability.h"
 #include "sim/swarm/swarm_fault.h"
 #include "sim/world/watch.h"
@@ -210,6 +211,8 @@ static bool agree_on_roots(struct run *run)
 			return differ(run, "%s has not started", c->nodes[i].name);
 		if (!v.joined && lives > 1)
 			return differ(run, "%s has not joined", c->nodes[i].name);
+		if (c->key_generation > 0 && !cluster_is_step_confirmed(c, i))
+			return differ(run, "%s lists a member with other cluster keys", c->nodes[i].name);
 		if (have == CLUSTER_ANY) {
 			first = v;
 			have = i;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/swarm/swarm_fault.h"
 
+#include "sim/swarm/swarm_rotation.h"
 #include "sim/world/faults.h"
 #include "sim/world/insider.h"
 #include "sim/swarm/swarm_scarcity.h"
@@ -174,4 +175,5 @@ void swarm_faults_stop(struct swarm *s)
 	for (i = 0; i < s->plan->hosts; i++)
 		if (c->nodes[i].is_revoked)
 			(void)cluster_revoke(c, 0, i);
+	swarm_rotation_stop(s);
 }

@@ -46,7 +46,8 @@ enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLA
 	X(EVENT, event, 40, "a host sends up to 40 user events") \
 	X(GAP, gap, 3, "a host sends a user event that reaches nobody, then another, and is killed") \
 	X(OUTAGE, outage, 3, "the shared link drops most or all packets for up to 10 s") \
-	X(STARVE, starve, 2, "some hosts share too little processor time for up to 60 s")
+	X(STARVE, starve, 2, "some hosts share too little processor time for up to 60 s") \
+	X(ROTATE, rotate, 3, "the authority replaces the cluster key, or gives up after one step")
 enum swarm_fault {
 #define X(upper, lower, most, help) SWARM_##upper,
 	SWARM_FAULTS(X)

@@ -2,6 +2,7 @@
 #include "sim/swarm/swarm_strike.h"
 
 #include "sim/swarm/swarm_outsider.h"
+#include "sim/swarm/swarm_rotation.h"
 #include "sim/swarm/swarm_scarcity.h"
 #include "sim/world/faults.h"
 #include "sim/world/insider.h"
@@ -78,6 +79,8 @@ static const char *lose_state(struct swarm *s, struct kith_rng *r, uint32_t i)
 	if (luck < 80)
 		return "with its epoch";
 	n->disk_epoch = 0;
+	free(n->rotation);
+	n->rotation = NULL;
 	s->has_lost[i] = true;
 	return "with nothing";
 }
@@ -554,7 +557,7 @@ static const struct {
 	[SWARM_INSIDER] = {insider},
 	[SWARM_STRANGER] = {swarm_stranger}, [SWARM_READDRESS] = {readdress}, [SWARM_RESEED] = {reseed},
 	[SWARM_EVENT] = {event}, [SWARM_GAP] = {gap}, [SWARM_OUTAGE] = {swarm_outage},
-	[SWARM_STARVE] = {swarm_starve},
+	[SWARM_STARVE] = {swarm_starve}, [SWARM_ROTATE] = {swarm_rotate},
 };
 
 void swarm_strike(struct swarm *s, enum swarm_fault f, struct kith_rng *r)

@@ -53,6 +53,10 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	  "and 8 KB/s under lasting loss") \
 	X(RECOVERY, "traffic-returns-to-rest", "after the last fault and the time for recovery, a host sends at most 2 KB/s and its answers are complete") \
 	X(CALM, "answers-are-calm", "while conditions stay the same, an instance enters or leaves a host's answers at most 8 times in ten minutes") \
+	X(KEY_SECRET, "revoked-gets-no-key", "a host never has a cluster key made after its revocation") \
+	X(KEY_FORWARD, "keys-move-forward", "a host never returns to an older cluster key") \
+	X(KEY_CONTACT, "rotation-fails-nobody", "a host accepts the keys of members one step away, " \
+	  "and confirms only stored steps") \
 	X(COUNTS, "counts-agree", "the counts of a view match its member list") \
 	X(REBROADCASTS, "rebroadcasts-bounded", "records gossiped: 4 ln(n + 1), and 1.5 ln(n + 1) + 9, for each one accepted or signed") \
 	X(QUEUES, "queues-in-bounds", "gossip queue, streams and members stay inside their bounds") \

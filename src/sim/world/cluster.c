@@ -10,6 +10,7 @@
 #include "sim/world/process.h"
 #include "sim/world/report.h"
 #include "sim/common/room.h"
+#include "sim/world/stored.h"
 #include "sim/world/watch.h"
 
 #include <assert.h>
@@ -235,6 +236,7 @@ void cluster_free(struct cluster **cp)
 			process_end(&c->nodes[i]);
 		free(c->nodes[i].diary);
 		free(c->nodes[i].kept);
+		free(c->nodes[i].rotation);
 		free(c->nodes[i].insider);
 		free(c->nodes[i].offers);
 	}
@@ -340,6 +342,7 @@ int cluster_start_with(struct cluster *c, uint32_t i, const struct kith_config *
 	kith_node_clock(n->node, cluster_clock(c, i), process_wall_clock(n), !n->wall_untrusted);
 	report_line(c, n, "START with epoch %u", cfg->epoch);
 	give_back(c, i);
+	rotation_restore(n);
 	net_listen(&c->net, i);
 	cluster_offer_again(c, i);
 	process_begin(n);
@@ -398,22 +401,6 @@ void cluster_join(struct cluster *c, uint32_t i, uint32_t seed)
 	struct kith_addr a = cluster_addr(c, seed);
 
 	cluster_join_addrs(c, i, &a, 1);
-}
-
-void cluster_keep(struct cluster *c, uint32_t i)
-{
-	struct cluster_node *n = &c->nodes[i];
-	struct kith_bytes entry;
-
-	while (kith_node_keep(n->node, &entry)) {
-		if (n->kept_count == n->kept_room) {
-			n->kept_room = n->kept_room ? 2 * n->kept_room : 16;
-			n->kept = realloc(n->kept, n->kept_room * sizeof(*n->kept));
-			assert(n->kept != NULL);
-		}
-		memcpy(n->kept[n->kept_count].bytes, entry.p, entry.len);
-		n->kept[n->kept_count++].len = entry.len;
-	}
 }
 
 void cluster_crash(struct cluster *c, uint32_t i)

@@ -107,6 +107,10 @@ struct cluster_node {
 	uint32_t disk_epoch;         /* what survives a crash */
 	struct cluster_kept *kept;   /* owned; entries in their order */
 	size_t kept_count, kept_room;
+	struct rotation_file *rotation; /* owned; its stored cluster keys, or NULL (sim/world/stored.h) */
+	uint32_t rotation_revision, stored_sender;
+	kith_us rotation_due;        /* of the write in progress */
+	uint64_t forbidden_keys;     /* the generations after its revocation */
 	bool disk_hangs;             /* PERSIST is never answered */
 	kith_us clock_base, world_base; /* own monotonic clock = base + elapsed x rate */
 	int32_t drift_ppm;
@@ -183,6 +187,8 @@ struct cluster {
 	uint8_t authority_seed[KITH_KEY_LEN];
 	uint8_t authority[KITH_KEY_LEN];
 	uint8_t cluster_key[KITH_KEY_LEN];
+	uint32_t key_generation; /* of the newest key */
+	uint64_t key_number;     /* of the last announcement */
 	struct cluster_authority *authorities; /* owned; that one first */
 	uint32_t authority_count;
 	char cluster_name[32];

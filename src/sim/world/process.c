@@ -6,6 +6,7 @@
 #include "sim/world/cpu.h"
 #include "sim/world/insider.h"
 #include "sim/world/report.h"
+#include "sim/world/stored.h"
 #include "sim/world/watch.h"
 
 #include <assert.h>
@@ -423,6 +424,10 @@ void process_tick(struct cluster_node *n)
 
 	report_current(c);
 	watch_own(n); /* a command may have signed */
+	if (c->key_generation > 0) {
+		rotation_store(n, cluster_clock(c, n->index));
+		watch_own(n);
+	}
 	kith_node_tick(n->node, cluster_clock(c, n->index));
 	check_node(n);
 	while (kith_node_next(n->node, &out))

@@ -11,6 +11,7 @@
 #include "sim/world/reach.h"
 #include "sim/world/insider.h"
 #include "sim/world/report.h"
+#include "sim/world/stored.h"
 #include "sim/world/stability.h"
 
 #include <assert.h>
@@ -27,7 +28,7 @@ struct watch {
 	kith_us calm_until;      /* the changes of answers are counted anew then */
 	struct watch_host {
 		struct stability stability;
-		uint32_t walks;
+		uint32_t walks, key_sender;
 		uint64_t event_index; /* of the last user event that was checked */
 		kith_us walked_at; /* virtual time */
 		bool is_behind;    /* a change was not walked yet */
@@ -278,6 +279,11 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 
 	if (w != NULL && (n->wall_skew_ms != 0 || n->wall_untrusted))
 		deliveries_clock_off(w->deliveries, n->index);
+	if (w != NULL && c->key_generation > 0) {
+		const struct key_sample keys = rotation_sample(n);
+
+		key_order_check(&w->hosts[n->index].key_sender, n->index, &keys, on_broken, c);
+	}
 	if (w == NULL || n->insider != NULL)
 		return;
 	read_user_events(n);

@@ -58,7 +58,8 @@ static void before_the_start_it_waits(void **state)
 	kith_node_persisted(f.n, f.now, f.n->own->token);
 	fix_collect(&f);
 	assert_int_equal(fix_port(&f, mid_of(&f), "web"), 80);
-	assert_int_equal(f.n->catalogue->count, 1); /* nobody has heard of the other */
+	assert_int_equal(fix_port(&f, mid_of(&f), "db"), -1);
+	assert_int_equal(f.n->offers->deletions, 1); /* peers may list db from before a restart */
 	fix_check(&f);
 	fix_end(&f);
 }

@@ -4,6 +4,7 @@
 
 #include "core/detector/helper.h"
 #include "core/members/ring.h"
+#include "core/members/rtt.h"
 #include "core/members/zone.h"
 #include <stdio.h>
 #include <string.h>
@@ -49,6 +50,21 @@ static void expect(const struct scene *s, uint32_t near, uint32_t far)
 	assert_int_equal(s->f.n->zones->near, near);
 	assert_int_equal(s->f.n->zones->far, far);
 	fix_check(&s->f);
+}
+
+static void an_unmeasured_far_member_may_be_as_far_as_any(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	setup(&s, 4, 4, 4, 0);
+	kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[0]), KITH_MS);
+	kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[4]), KITH_SECOND);
+	kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[8]), 7 * KITH_MS);
+	assert_int_equal(kith_rtt_cautious_us(s.f.n, person_peer(&s.f, &s.people[9])), KITH_SECOND);
+	assert_int_equal(kith_rtt_cautious_us(s.f.n, person_peer(&s.f, &s.people[8])), 7 * KITH_MS);
+	assert_int_equal(kith_rtt_cautious_us(s.f.n, person_peer(&s.f, &s.people[1])), KITH_MS);
+	fix_end(&s.f);
 }
 
 static void in_one_zone_all_are_near(void **state)
@@ -454,6 +470,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(in_one_zone_all_are_near),
+		cmocka_unit_test(an_unmeasured_far_member_may_be_as_far_as_any),
 		cmocka_unit_test(zones_of_four_are_groups),
 		cmocka_unit_test(who_fails_or_moves_counts_elsewhere),
 		cmocka_unit_test(zones_beyond_the_bound_are_small_ones),

@@ -2,10 +2,13 @@
 /* The copy for a far group: its acknowledgement, its repeats, its window and its bound. */
 #include "unit/core/core_fix.h"
 
+#include "core/transport/carrier.h"
+
 enum { NEAR = 4, PEOPLE = 12, LARGE_BYTES = 1000 };
 
 static struct fix f;
 static struct person people[PEOPLE];
+static struct kith_peer *peers[PEOPLE];
 
 static int setup(void **state)
 {
@@ -17,7 +20,8 @@ static int setup(void **state)
 		if (i >= NEAR)
 			person_zone(&f, &people[i], "far");
 		people[i].body.flags |= KITH_MEMBER_FETCHES | KITH_MEMBER_VERDICTS;
-		person_known(&f, &people[i])->heard_session = true;
+		peers[i] = person_known(&f, &people[i]);
+		peers[i]->heard_session = true;
 		person_pair(&f, &people[i]);
 	}
 	fix_run(&f, 5 * KITH_SECOND);
@@ -105,6 +109,49 @@ static void the_window_follows_the_queue_and_control_passes_it(void **state)
 	assert_int_equal(crossed(KITH_MSG_RECORD), 7);
 }
 
+static void a_small_backlog_pauses_briefly(void **state)
+{
+	(void)state;
+	kith_crossing_note_load(f.n, KITH_PARCEL_BULK, 10000); /* 200 ms, of which 80 are free */
+	add(KITH_PARCEL_BULK, true, 20);
+	assert_int_equal(crossed(KITH_MSG_RECORD), 1);
+	kith_rtt_sample(f.n, peers[NEAR], KITH_MS);
+	fix_run(&f, 100 * KITH_MS);
+	acknowledge(0);
+	fix_run(&f, 50 * KITH_MS);
+	assert_int_equal(crossed(KITH_MSG_RECORD), 1);
+	fix_run(&f, 150 * KITH_MS);
+	assert_int_equal(crossed(KITH_MSG_RECORD), 2);
+}
+
+/* Returns how often two differing digests draw a reminder, that long after a near member's event.
+ */
+static uint32_t reminders_after(size_t event_bytes, kith_us age_us)
+{
+	static const uint8_t bytes[LARGE_BYTES];
+	const struct kith_msg envelope = {.kind = KITH_MSG_ENVELOPE, .blob = {bytes, LARGE_BYTES}};
+	const struct kith_msg head = {.kind = KITH_MSG_HEADS, .blob = {bytes, KITH_EVENT_HEAD_LEN}};
+
+	for (size_t sent = 0; sent < event_bytes; sent += LARGE_BYTES)
+		kith_carrier_event(f.n, &peers[0]->record->mid, &envelope, &head);
+	fix_run(&f, age_us);
+	kith_crossing_note_load(f.n, KITH_PARCEL_BULK, LARGE_BYTES); /* unrelated news */
+	fix_forget(&f);
+	for (int i = 0; i < 2; i++)
+		kith_carrier_remind(f.n, peers[NEAR], KITH_MSG_HEADS);
+	fix_run(&f, 100 * KITH_MS);
+	return crossed(KITH_MSG_HEADS);
+}
+
+static void only_lone_recent_news_gets_one_reminder(void **state)
+{
+	(void)state;
+	assert_int_equal(reminders_after(LARGE_BYTES, 100 * KITH_MS), 0);
+	assert_int_equal(reminders_after(LARGE_BYTES, KITH_SECOND), 1);
+	assert_int_equal(reminders_after(LARGE_BYTES, 5 * KITH_SECOND), 0);
+	assert_int_equal(reminders_after(3 * LARGE_BYTES, KITH_SECOND), 0);
+}
+
 static void an_announcement_waits_for_the_backlog(void **state)
 {
 	(void)state;
@@ -134,6 +181,8 @@ int main(void)
 		TEST(an_acknowledged_record_crosses_once_and_is_not_announced),
 		TEST(only_the_receiver_ends_the_repeats_and_they_back_off),
 		TEST(the_window_follows_the_queue_and_control_passes_it),
+		TEST(a_small_backlog_pauses_briefly),
+		TEST(only_lone_recent_news_gets_one_reminder),
 		TEST(an_announcement_waits_for_the_backlog),
 		TEST(the_parcels_are_bounded_and_leave_room_for_control),
 	};

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/sync/handout.h"
+
+#include "core/local/join.h"
+#include "core/local/own.h"
+#include "core/members/peer.h"
+#include "core/members/ring.h"
+#include "core/members/trace.h"
+#include "core/runtime/state.h"
+#include "core/sync/sync.h"
+#include "core/trust/cluster_keys.h"
+#include "core/trust/self.h"
+#include "core/trust/trust.h"
+#include "core/trust/words.h"
+#include <kith/rotation.h>
+
+enum { DOUBLINGS_MAX = 6 }; /* of a quarter period */
+
+static bool is_ahead(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_member_body *body = &p->record->body;
+
+	return body->key_number >=
+		       kith_cluster_keys_number(n) + !n->cluster_keys->lacks_revocations &&
+	       !p->is_self && body->addr_count > 0;
+}
+
+/* A member that only claims a number must not get every attempt. */
+static const struct kith_peer *pick_source(struct kith_node *n, const struct kith_peer *heard)
+{
+	uint32_t seen = 0;
+
+	for (uint32_t i = 0; n->handouts->failures % 2 == 1 && i < n->peers->count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, i);
+
+		if (kith_peer_is_up(p) && is_ahead(n, p) && kith_rng_below(&n->rng, ++seen) == 0)
+			heard = p;
+	}
+	return heard;
+}
+
+void kith_handout_heard(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_handouts *h = n->handouts;
+
+	if (p->record->body.key_number == 0 || !is_ahead(n, p) || h->is_fetching ||
+	    n->now < h->next_fetch_at || n->own->is_over ||
+	    !kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
+		return;
+	p = pick_source(n, p);
+	h->failures = h->failures <= DOUBLINGS_MAX ? h->failures + 1 : DOUBLINGS_MAX;
+	h->is_fetching = kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
+					  KITH_STREAM_FOR_KEYS, &p->record->mid, 0) != 0;
+}
+
+bool kith_handout_on_hello(const struct kith_node *n, struct kith_stream *s,
+			   const struct kith_msg *hello)
+{
+	struct kith_sync *y = s->sync;
+
+	if (y->is_initiator || (!s->is_in_grace && (hello->f & KITH_HELLO_KEYS) == 0))
+		return true;
+	if (y->refusal == KITH_SEED_JOINED) {
+		y->refusal = KITH_SEED_BUSY;
+		y->owes_keys = true;
+		y->words_sum = n->words->sum;
+	}
+	y->is_handout = true;
+	return hello->p >= KITH_PROTOCOL_ROTATION;
+}
+
+/* A revocation may have arrived since the handshake. It may name the caller, or be missing from
+ * the records that were sent. */
+bool kith_handout_message(const struct kith_node *n, const struct kith_stream *s,
+			  struct kith_msg *m)
+{
+	const struct kith_cluster_keys *k = n->cluster_keys;
+
+	if (!s->sync->owes_keys || !kith_cluster_keys_are_announced(n) || k->lacks_revocations ||
+	    s->sync->words_sum != n->words->sum ||
+	    kith_trust_stands(n, &s->certificate->c, NULL) != 0)
+		return false;
+	*m = (struct kith_msg){.kind = KITH_MSG_KEYS,
+			       .blob = {k->rotated->ring.raw, k->rotated->ring.raw_len},
+			       .items = {kith_keyring_keys(&k->rotated->ring)},
+			       .item_count = 1};
+	return true;
+}
+
+bool kith_handout_on_keys(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
+{
+	struct kith_sync *y = s->sync;
+
+	if (!y->is_initiator || y->is_handout || y->has_lost_record || m->item_count == 0)
+		return false;
+	y->is_handout = true;
+	if (kith_cluster_keys_take(n, m->blob, m->items[0]) == 0) {
+		n->handouts->failures = 0;
+		if (s->purpose == KITH_STREAM_FOR_SEED) /* it will let this node join now */
+			kith_join_retry(n);
+		kith_trace(n, "keys", kith_peer_find(n, &s->peer), NULL);
+	}
+	return true;
+}
+
+/* A seed that missed the rotation may know no member, and then would never call. */
+static void search_with_dropped_key(struct kith_node *n, const struct kith_addr *addr)
+{
+	const struct kith_gate *gates[KITH_ANNOUNCED_KEYS_MAX];
+
+	if (n->now < n->handouts->next_search_at || n->own->is_over ||
+	    kith_cluster_keys_in_grace(n, gates) == 0)
+		return;
+	n->handouts->next_search_at = n->now + n->timing.period;
+	(void)kith_stream_dial(n, addr, KITH_STREAM_FOR_OUTDATED, NULL, 0);
+}
+
+void kith_handout_on_end(struct kith_node *n, const struct kith_stream *s,
+			 enum kith_seed_result result)
+{
+	struct kith_handouts *h = n->handouts;
+
+	if (s->purpose == KITH_STREAM_FOR_KEYS) {
+		const int doublings = h->failures < DOUBLINGS_MAX ? h->failures : DOUBLINGS_MAX;
+
+		h->is_fetching = false;
+		h->next_fetch_at = n->now + (doublings > 0 ? n->timing.period / 4 << doublings : 0);
+	} else if ((s->purpose == KITH_STREAM_FOR_SEED || s->purpose == KITH_STREAM_FOR_LOST) &&
+		   s->state == KITH_STREAM_WAITS_M2 && result == KITH_SEED_CLOSED) {
+		search_with_dropped_key(n, &s->addr);
+	}
+}
+
+void kith_handout_confirm(struct kith_node *n)
+{
+	const uint64_t number =
+		kith_cluster_keys_are_announced(n) ? n->cluster_keys->stored_number : 0;
+
+	if (number == n->own->body.key_number)
+		return;
+	n->own->body.key_number = number;
+	if (kith_own_is_started(n))
+		kith_own_sign(n, KITH_OWN_START);
+}
