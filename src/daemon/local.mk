@@ -63,6 +63,7 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/chaos.h \
 	%D%/net/control.c \
 	%D%/net/control.h \
+	%D%/net/descriptors.h \
 	%D%/net/grants.c \
 	%D%/net/grants.h \
 	%D%/net/dns.h \

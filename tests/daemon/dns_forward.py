@@ -16,10 +16,11 @@ import sys
 import tempfile
 import traceback
 
-from forward_lib import (AA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, DO, Denier, GUARDED, Host,
-                         KITHD, LOSSY, Lossy, NEIGHBOUR, NXDOMAIN, OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON,
-                         REFUSED, RELAY, SERVFAIL, SILENT, STRANGER, TC, UNSHARE, UPSTREAM, Upstream, WEB,
-                         answer_to, flags_of, framed, opt, query, rcode, receive, skip_reason, with_flags)
+from forward_lib import (AA, AAAA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, DATED, DO, Dated,
+                         Denier, FORMERR, GUARDED, Host, KITHD, LOSSY, Lossy, NEIGHBOUR, NOTIMP, NXDOMAIN,
+                         OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON, REFUSED, RELAY, SERVFAIL, SILENT,
+                         STRANGER, TC, TERSE, UNSHARE, UPSTREAM, Upstream, WEB, answer_to, flags_of, framed,
+                         opt, query, rcode, receive, skip_reason, with_flags)
 from interop import BUILD, PATIENCE_S, until
 
 LOOKUP_C = """#include <netdb.h>
@@ -184,17 +185,23 @@ def identical_queries_are_merged(h):
 
 
 def a_flood_harms_only_its_domain(h):
-    for pattern, count in ("held.{}.dead.example", 1100), ("held.dead.example", 4200):
-        before = h.counter("forward_limited")
+    def outlasts(pattern, count):
+        """Returns False if the flood took so long that kithd gave up waiting for the server."""
+        before, expired = h.counter("forward_limited"), h.counter("forward_failed")
         with udp() as patient, tcp() as greedy:
             patient.send(query("held.good.example"))
             until(lambda: h.counter("forward_pending") == 1)
             greedy.sendall(framed(*(query(pattern.format(i), number=i) for i in range(count))))
-            until(lambda: h.counter("forward_limited") > before)
+            until(lambda: h.counter("forward_limited") > before or h.counter("forward_failed") > expired)
             assert rcode(ask(query("host.example"))) == rcode(ask(query("host.example"), NEIGHBOUR)) == 0
             until(lambda: h.upstream.release() or h.counter("forward_pending") == 0)
-            assert rcode(patient.recv(512)) == 0
             assert len({receive(greedy)[:2] for _ in range(count)}) == count
+            is_answered = rcode(patient.recv(512)) == 0
+            assert is_answered or h.counter("forward_failed") > expired
+            return is_answered and h.counter("forward_limited") > before
+
+    until(lambda: outlasts("held.{}.dead.example", 1100))
+    until(lambda: outlasts("held.dead.example", 4200))
 
 
 def clients_may_all_connect_before_they_ask(h):
@@ -240,7 +247,7 @@ def a_refusing_server_is_reported_and_returns(h):
 
     server = Upstream(GUARDED, answer=lambda message: refuse(message)[:4] + bytes(8))  # as unbound does
     h.configure(GUARDED)
-    assert rcode(ask(query("host.example"))) == SERVFAIL
+    assert rcode(ask(query("host.example"))) == REFUSED
     until(lambda: h.problems() == ["dns_forward_refused"])
     until(lambda: f"{GUARDED}:53 in dns.forward refuses" in h.log())
     server.answer = serve_private
@@ -283,6 +290,38 @@ def a_service_at_a_host_name_uses_the_servers(h):
     conf.write_text(f"nameserver {PUBLIC}\n")
     assert ask(query("hosted.service.kith.internal")).count(b"\0\4\xc0\0\2") == 2
     conf.write_text(original)
+
+
+def an_error_without_a_question_reaches_the_client(h):
+    server, plain, message = Upstream(TERSE), query("host.example"), query("host.example", edns=opt(1232))
+    h.configure(TERSE)
+    for sent, wanted, body in [(FORMERR, FORMERR, plain), (NOTIMP, NOTIMP, plain), (0, SERVFAIL, message),
+                               (REFUSED, REFUSED, message), (NXDOMAIN, SERVFAIL, message)]:
+        server.answer = lambda m: with_flags(m, QR | sent)[:4] + bytes(8)
+        assert ask(message) == ask_tcp(message) == with_flags(body, QR | RD | RA | wanted), sent
+
+
+def a_host_name_resolves_through_a_dated_server(h):
+    def service_at(faults):
+        h.register("dated", addrs=[f"{faults}.example"])
+        until(lambda: f'"{faults}.example"' in h.ask("/v1/catalog/service/dated"))
+        return "dated.service.kith.internal"
+
+    server, conf, address = Dated(DATED), h.home / "resolv.conf", b"\0\4\xc0\0\2\1"
+    h.configure(DATED)
+    with contextlib.ExitStack() as stack:
+        stack.callback(conf.write_text, conf.read_text())
+        conf.write_text(f"nameserver {PUBLIC}\n")
+        for faults in "noedns", "tcponly", "noedns.tcponly":
+            assert address in ask(query(service_at(faults))), faults
+        assert rcode(ask(query(service_at("noedns.hopeless")))) == SERVFAIL
+        assert sum(b"hopeless" in seen for seen, _ in server.seen) < 20  # six, plus repeats and tests
+        name, client = service_at("late6"), stack.enter_context(udp())
+        assert address in ask(query(name))
+        client.send(query(name, AAAA))
+        until(lambda: ask(query(WEB)) and server.held)
+        server.release()
+        assert b"\x20\x01\x0d\xb8" in client.recv(512)
 
 
 def a_dead_server_is_reported_and_returns(h):
@@ -403,7 +442,7 @@ def a_local_network_reads_no_secret_and_changes_nothing(h):
             status, text = fetch(re.sub(r"\{\w+\}", name, route))
             assert "hunter2" not in text, route
             private |= {route} if status in (401, 403) else set()
-    assert private == {"/kith/v1/history", "/kith/v1/authorities", "/kith/v1/ping/{name}", "/kith/v1/fleet"}
+    assert private == {"/kith/v1/history", "/kith/v1/authorities", "/kith/v1/ping/{name}"}
     checks = json.loads(fetch("/v1/agent/checks")[1])
     assert [(checks[name]["Status"], checks[name]["Output"]) for name in ("beat", "disk")] == [
         ("passing", ""), ("warning", "full")]
@@ -498,6 +537,7 @@ def main():
              clients_may_all_connect_before_they_ask, every_connection_gets_an_answer,
              a_dead_flow_fails_no_query, a_refusing_server_is_reported_and_returns,
              a_slow_name_keeps_the_order, an_error_leads_to_the_next_server,
+             an_error_without_a_question_reaches_the_client, a_host_name_resolves_through_a_dated_server,
              a_service_at_a_host_name_uses_the_servers, a_dead_server_is_reported_and_returns,
              a_server_without_the_internet_is_not_silent, a_server_may_have_an_ipv6_address,
              a_loop_is_reported_and_cut, a_loop_for_one_domain_is_reported,

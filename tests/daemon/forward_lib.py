@@ -15,10 +15,10 @@ from interop import BUILD, Daemon
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
 KITHD, CONTAINER, NEIGHBOUR, STRANGER = "169.254.1.1", "10.88.0.2", "10.88.0.3", "10.89.0.2"
 UPSTREAM, SILENT, CLOSED, RELAY, OFFLINE, PUBLIC, BROKEN = (f"127.0.0.{i}" for i in range(2, 9))
-LOSSY, GUARDED = "127.0.0.9", "127.0.0.10"
-A, PTR, TXT, AXFR = 1, 12, 16, 252
+LOSSY, GUARDED, TERSE, DATED = (f"127.0.0.{i}" for i in range(9, 13))
+A, PTR, TXT, AAAA, AXFR = 1, 12, 16, 28, 252
 QR, AA, TC, RD, RA, AD, CD, DO = 0x8000, 0x400, 0x200, 0x100, 0x80, 0x20, 0x10, 0x8000
-SERVFAIL, NXDOMAIN, REFUSED = 2, 3, 5
+FORMERR, SERVFAIL, NXDOMAIN, NOTIMP, REFUSED = range(1, 6)
 WEB = "web.service.kith.internal"
 COOKIE, REASON = b"\0\x0a\0\x10" + bytes(16), b"\0\x0f\0\2\0\6"
 
@@ -63,7 +63,8 @@ def framed(*messages):
 
 
 def receive(client):
-    head = client.recv(2, socket.MSG_WAITALL)
+    """A segment may end within the length, and a socket with a timeout ignores MSG_WAITALL."""
+    head = client.recv(1) + client.recv(1)
     message = b""
     while left := int.from_bytes(head, "big") - len(message):
         piece = client.recv(left)
@@ -108,7 +109,7 @@ class Upstream:
     def release(self):
         while self.held:
             with contextlib.suppress(OSError):
-                self.held.pop()()
+                self.held.pop(0)()
 
     def saw(self, text):
         return any(text in message.lower() for message, _ in self.seen)
@@ -133,6 +134,25 @@ class Lossy(Upstream):
         dead_port, _ = self.dead.setdefault((message[12:], is_tcp), (port, send))  # `send` keeps TCP open
         if port != dead_port:
             super().serve(message, port, send, is_tcp)
+
+
+class Dated(Upstream):
+    """Has the faults that the labels of a name choose: noedns, tcponly, hopeless, or late6, which holds
+    back the address 2001:db8::1 until release()."""
+
+    def serve(self, message, port, send, is_tcp=False):
+        self.seen.append((message, port))
+        end = message.index(0, 12) + 5
+        if b"noedns" in message and message[11]:
+            send(with_flags(message, QR | FORMERR)[:4] + bytes(8))
+        elif b"hopeless" in message or (b"tcponly" in message and not is_tcp):
+            send(with_flags(message, QR | RA | TC))
+        elif b"late6" in message and message[end - 3] == AAAA:
+            header = message[:2] + struct.pack("!5H", QR | RA, 1, 1, 0, 0)
+            record = struct.pack("!HHHIHIIQ", 0xC00C, AAAA, 1, 300, 16, 0x20010DB8, 0, 1)
+            self.held.append(lambda: send(header + message[12:end] + record))
+        else:
+            send(answer_to(message))
 
 
 class Host(Daemon):

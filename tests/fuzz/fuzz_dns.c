@@ -56,7 +56,7 @@ static void forward(struct dns_world *w, enum kith_dns_transport transport, stru
 	const struct kith_dns_client client = {.transport = transport, .may_forward = true};
 	const struct kith_bytes query = {input.p, input.len < KITH_DNS_QUERY_MAX ? input.len : 64};
 	struct kith_bytes upstream, answer;
-	uint8_t plain[KITH_DNS_QUERY_MAX], *reply;
+	uint8_t plain[KITH_DNS_QUERY_MAX], error[KITH_DNS_UPSTREAM_MAX], *reply;
 
 	memcpy(plain, query.p, query.len);
 	memset(plain + 6, 0, 5); /* at most the OPT record */
@@ -65,6 +65,7 @@ static void forward(struct dns_world *w, enum kith_dns_transport transport, stru
 	    KITH_DNS_FORWARD)
 		return;
 	KITH_ASSERT(dns_is_well_formed(upstream));
+	KITH_ASSERT(dns_is_well_formed(kith_dns_upstream_error(error, upstream, input)));
 	reply = malloc(input.len);
 	KITH_ASSERT(reply != NULL);
 	memcpy(reply, input.p, input.len);
@@ -91,6 +92,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	query = (struct kith_bytes){buf + 1, len - 1};
 	kith_dns_upstream_addrs(query, on_addr, NULL);
 	(void)kith_dns_upstream_is_refusal(query);
+	(void)kith_dns_upstream_fallback(query);
 	is_tcp = (buf[0] & TCP) != 0;
 	is_limited = (buf[0] & LIMITED) != 0;
 	if (is_tcp)

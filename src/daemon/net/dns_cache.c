@@ -15,6 +15,7 @@
 
 enum {
 	ENTRIES_MAX = 256,
+	FAMILIES = 2,
 	NAME_SIZE = KITH_DNS_NAME_MAX + 2,
 	ANY_PORT = 1 /* the resolver drops addresses with port 0 */
 };
@@ -25,8 +26,17 @@ static const kith_us stale_after = 60 * KITH_SECOND;
 static const double wait_short_s = .3; /* below the time-out of libnss_kith */
 static const double wait_long_s = 2.;  /* for a query without any address */
 
+/* The query for one address family. */
+struct query {
+	struct entry *entry;
+	int family;
+	bool is_tcp, lacks_edns, is_due;
+};
+
 /* A lookup through dns.forward. */
 struct forwarded {
+	struct kith_dns_name name;
+	struct query queries[FAMILIES];
 	unsigned pending; /* queries */
 	uint32_t found;	  /* addrs is a random sample of a longer answer */
 	struct kith_addr addrs[KITH_RESOLVED_MAX];
@@ -43,6 +53,7 @@ struct entry {
 	bool is_resolving, has_failed;
 	bool is_slow;  /* the lookup has outlasted wait_short_s */
 	ev_timer wait; /* active while queries wait for the lookup */
+	ev_timer step; /* continues a lookup outside the forwarder's callback */
 };
 
 struct kith_dns_cache {
@@ -117,31 +128,80 @@ static void on_addr(void *ctx, struct kith_addr addr)
 		f->addrs[at] = addr;
 }
 
+static size_t addr_count(const struct forwarded *f)
+{
+	return f->found < KITH_RESOLVED_MAX ? f->found : KITH_RESOLVED_MAX;
+}
+
+/* Returns true if the query is to be repeated. Each fallback is tried once. */
+static bool fall_back(struct query *q, struct kith_bytes answer)
+{
+	const enum kith_dns_fallback fallback = kith_dns_upstream_fallback(answer);
+
+	if (fallback == KITH_DNS_OVER_TCP && !q->is_tcp)
+		q->is_tcp = true;
+	else if (fallback == KITH_DNS_WITHOUT_EDNS && !q->lacks_edns)
+		q->lacks_edns = true;
+	else
+		return false;
+	return true;
+}
+
 static void on_forwarded(void *ctx, struct kith_bytes answer)
 {
-	struct entry *e = ctx;
+	struct query *q = ctx;
+	struct entry *e = q->entry;
 	struct forwarded *f = &e->forwarded;
+	const uint32_t found_before = f->found;
 
-	kith_dns_upstream_addrs(answer, on_addr, f);
-	if (--f->pending > 0 || e->cache->is_ending)
+	if (e->cache->is_ending)
 		return;
+	kith_dns_upstream_addrs(answer, on_addr, f);
+	q->is_due = f->found == found_before && fall_back(q, answer);
+	if (q->is_due || --f->pending > 0) {
+		ev_feed_event(e->cache->loop, &e->step, EV_TIMER);
+		return;
+	}
+	(void)ev_clear_pending(e->cache->loop, &e->step);
 	if (f->found > 0)
-		on_resolved(e->cache, e->index, f->addrs,
-			    f->found < KITH_RESOLVED_MAX ? f->found : KITH_RESOLVED_MAX, "");
+		on_resolved(e->cache, e->index, f->addrs, addr_count(f), "");
 	else
 		ask_system(e);
 }
 
-static void ask_forwarder(struct entry *e, const struct kith_dns_name *name, int family)
+static void ask_forwarder(struct query *q)
 {
-	const struct kith_dns_asker asker = {.on_answer = on_forwarded, .ctx = e};
-	uint8_t query[KITH_DNS_UPSTREAM_MAX];
+	const struct kith_dns_asker asker = {
+		.is_tcp = q->is_tcp, .on_answer = on_forwarded, .ctx = q};
+	struct kith_dns_forwarder *forwarder = q->entry->cache->forwarder;
+	uint8_t out[KITH_DNS_UPSTREAM_MAX];
+	const struct kith_bytes query =
+		kith_dns_upstream_lookup(out, &q->entry->forwarded.name, q->family, !q->lacks_edns);
 	struct kith_bytes failure;
 
-	failure = kith_dns_forward(e->cache->forwarder, &asker,
-				   kith_dns_upstream_lookup(query, name, family));
+	q->is_due = false;
+	/* A reload may have removed the servers since the first attempt. */
+	if (!kith_dns_forwarder_is_on(forwarder)) {
+		on_forwarded(q, (struct kith_bytes){NULL, 0});
+		return;
+	}
+	failure = kith_dns_forward(forwarder, &asker, query);
 	if (failure.len > 0)
-		on_forwarded(e, failure);
+		on_forwarded(q, failure);
+}
+
+/* Sends the repeats, and resumes the clients of a family that already has its addresses. */
+static void on_step(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct entry *e = KITH_CONTAINER(timer, struct entry, step);
+
+	(void)loop;
+	(void)events;
+	for (size_t i = 0; i < FAMILIES; i++)
+		if (e->forwarded.queries[i].is_due)
+			ask_forwarder(&e->forwarded.queries[i]);
+	if (e->forwarded.found > 0 && ev_is_active(&e->wait))
+		e->cache->on_settled(e->cache->ctx);
 }
 
 static void refresh(struct kith_dns_cache *cache, size_t index, kith_us now)
@@ -160,9 +220,12 @@ static void refresh(struct kith_dns_cache *cache, size_t index, kith_us now)
 	e->is_resolving = true;
 	if (kith_dns_forwarder_is_on(cache->forwarder) &&
 	    kith_dns_name_read(&name, kith_bytes_of(e->name))) {
-		e->forwarded = (struct forwarded){.pending = 2};
-		ask_forwarder(e, &name, 4);
-		ask_forwarder(e, &name, 6);
+		e->forwarded = (struct forwarded){
+			.name = name,
+			.queries = {{.entry = e, .family = 4}, {.entry = e, .family = 6}},
+			.pending = FAMILIES};
+		for (size_t i = 0; i < FAMILIES; i++)
+			ask_forwarder(&e->forwarded.queries[i]);
 	} else {
 		ask_system(e);
 	}
@@ -206,6 +269,7 @@ static size_t find_or_add(struct kith_dns_cache *cache, const char name[NAME_SIZ
 	*e = (struct entry){.cache = cache, .index = index, .resolved_at = now - stale_after};
 	memcpy(e->name, name, sizeof(e->name));
 	ev_init(&e->wait, on_wait_over);
+	ev_init(&e->step, on_step);
 	e->wait.data = cache;
 	return index;
 }
@@ -234,6 +298,8 @@ struct kith_dns_lookup kith_dns_cache_lookup(void *ctx, struct kith_bytes host)
 		.count = e->count,
 		.is_pending = ev_is_active(&e->wait) && !e->is_slow,
 		.is_slow = ev_is_active(&e->wait) && e->is_slow,
+		.early = e->forwarded.addrs,
+		.early_count = e->forwarded.pending > 0 ? addr_count(&e->forwarded) : 0,
 	};
 }
 
@@ -269,7 +335,9 @@ void kith_dns_cache_free(struct kith_dns_cache **cache)
 	c->is_ending = true;
 	kith_resolver_free(&c->resolver);
 	for (size_t i = 0; i < c->count; i++) {
-		kith_dns_forward_cancel(c->forwarder, c->entries[i]);
+		for (size_t k = 0; k < FAMILIES; k++)
+			kith_dns_forward_cancel(c->forwarder, &c->entries[i]->forwarded.queries[k]);
+		ev_timer_stop(c->loop, &c->entries[i]->step);
 		ev_timer_stop(c->loop, &c->entries[i]->wait);
 		free(c->entries[i]);
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/dns_exchange.h"
 #include "base/time.h"
+#include "daemon/net/descriptors.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
 #include "query/front/dns/dns.h"
@@ -10,14 +11,12 @@
 #include <ev.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 enum {
 	HEAD = 2, /* over TCP, each message follows its length */
 	ID_LEN = 2,
-	REPEAT_SOCKETS_MAX = 2048,
-	LIMIT_SHARE = 16 /* repeats take at most a sixteenth of the descriptor limit */
+	REPEAT_SOCKETS_MAX = 2048
 };
 
 static const kith_us early_repeat_us = 200 * KITH_MS, repeat_us = 1500 * KITH_MS;
@@ -211,11 +210,8 @@ static bool open_flow(struct kith_dns_exchange *e)
  */
 static bool has_spare_socket(const struct kith_dns_exchange *e)
 {
-	size_t most = REPEAT_SOCKETS_MAX;
-	struct rlimit files;
+	const size_t most = kith_fds_of(KITH_FDS_DNS_REPEATS, REPEAT_SOCKETS_MAX);
 
-	if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur / LIMIT_SHARE < most)
-		most = (size_t)(files.rlim_cur / LIMIT_SHARE);
 	return e->request.repeat_sockets == NULL ||
 	       *e->request.repeat_sockets < (e->queries > 1 ? most : most / 2);
 }

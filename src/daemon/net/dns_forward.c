@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/list.h"
 #include "daemon/config/networks.h"
+#include "daemon/net/descriptors.h"
 #include "daemon/net/dns_race.h"
 #include "query/front/dns/dns_forward.h"
 #include "query/state/problems.h"
@@ -10,13 +11,11 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 
 enum {
 	QUESTIONS_MAX = 1024,
 	WAITERS_MAX = 4096,
-	LIMIT_SHARE = 8, /* the sockets take at most an eighth of the descriptor limit */
-	GROUPS = 3,	 /* of a question: its first client, and the last two and three labels */
+	GROUPS = 3, /* of a question: its first client, and the last two and three labels */
 	BUCKETS = 4093
 };
 
@@ -130,7 +129,7 @@ static void add_load(const struct question *q, int amount)
 		q->forwarder->load[q->groups[i]] += amount;
 }
 
-/* Answers the waiters of one ctx, or all for NULL. Returns how many got kithd's own SERVFAIL. */
+/* Answers the waiters of one ctx, or all for NULL. Returns how many had no usable reply. */
 static size_t answer_waiters(struct question *q, const void *ctx, uint8_t *answer, size_t len)
 {
 	size_t failed = 0;
@@ -146,8 +145,10 @@ static size_t answer_waiters(struct question *q, const void *ctx, uint8_t *answe
 			continue;
 		own = kith_dns_upstream_answer(query, w->asker.is_tcp, answer, len);
 		failed += own.len == 0;
-		w->asker.on_answer(w->asker.ctx,
-				   own.len > 0 ? own : kith_dns_upstream_failure(failure, query));
+		if (own.len == 0)
+			own = kith_dns_upstream_error(failure, query,
+						      (struct kith_bytes){answer, len});
+		w->asker.on_answer(w->asker.ctx, own);
 		kith_list_remove(l);
 		add_load(q, -1);
 		q->forwarder->counters->forward_pending--;
@@ -200,11 +201,9 @@ static void evict(struct kith_dns_forwarder *f)
 
 static bool is_full(const struct kith_dns_forwarder *f)
 {
-	struct rlimit files;
-
 	return f->question_count >= QUESTIONS_MAX ||
-	       (getrlimit(RLIMIT_NOFILE, &files) == 0 &&
-		f->question_count * f->servers.count >= files.rlim_cur / LIMIT_SHARE);
+	       f->question_count * f->servers.count >=
+		       kith_fds_of(KITH_FDS_DNS_FORWARD, UINT32_MAX);
 }
 
 /* A query has come back if it is a probe, or if a looping server has yet to answer the same one. */

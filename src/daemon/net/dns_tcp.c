@@ -3,12 +3,12 @@
 #include "base/list.h"
 #include "daemon/net/accept.h"
 #include "daemon/net/control.h"
+#include "daemon/net/descriptors.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -16,7 +16,6 @@ enum {
 	/* A client that has connected but not yet asked looks idle, so this must exceed any burst.
 	 * As many further connections may wait for a server of dns.forward. */
 	CONNECTIONS_MAX = 1024,
-	LIMIT_SHARE = 16, /* each kind takes at most a sixteenth of the descriptor limit */
 	UNREAD_MAX = 256 << 10, /* bytes; only forwarded answers can pile up */
 	HEAD = 2 /* a length */
 };
@@ -293,11 +292,7 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 
 static size_t connections_max(void)
 {
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / LIMIT_SHARE > CONNECTIONS_MAX)
-		return CONNECTIONS_MAX;
-	return (size_t)(files.rlim_cur / LIMIT_SHARE);
+	return kith_fds_of(KITH_FDS_DNS_TCP, CONNECTIONS_MAX);
 }
 
 static bool has_unread(const struct connection *c)

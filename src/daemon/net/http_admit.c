@@ -2,29 +2,19 @@
 #include "daemon/net/http_admit.h"
 #include "base/addr.h"
 #include "daemon/net/control.h"
+#include "daemon/net/descriptors.h"
 #include "host/clock.h"
 #include "query/front/http/http.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 enum { CONNECTIONS_OF_HOST = 200 }; /* as many as Consul takes */
 
 static const double linger_s = 2.;
-
-/* Returns one of `parts` equal shares of the descriptor limit, but no more than `most`. */
-static uint32_t descriptor_share(uint32_t parts, uint32_t most)
-{
-	struct rlimit files;
-
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur / parts > most)
-		return most;
-	return (uint32_t)(files.rlim_cur / parts);
-}
 
 /* Answers without waiting for the request, so that a refused client holds no connection. */
 static void refuse(int fd, const char *status, const char *code, const char *message,
@@ -87,8 +77,8 @@ static bool fits(struct kith_host *host, int fd, const struct kith_httpd_peer *p
 	static const char hint[] = "close idle connections";
 	const bool is_app = p->access != KITH_ACCESS_FULL, is_tcp = p->caller.addr.family != 0;
 	/* The rest of the descriptors is for checks, gossip and the control socket. */
-	const uint32_t max = is_app ? descriptor_share(16, KITH_HTTPD_CONNECTIONS / 2)
-				    : descriptor_share(2, UINT32_MAX);
+	const uint32_t max = is_app ? kith_fds_of(KITH_FDS_HTTP_APPS, KITH_HTTPD_CONNECTIONS / 2)
+				    : kith_fds_of(KITH_FDS_HTTP, UINT32_MAX);
 	char message[80];
 
 	if (p->access == KITH_ACCESS_NONE) {

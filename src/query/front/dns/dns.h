@@ -64,6 +64,8 @@ struct kith_dns_lookup {
 	size_t count;    /* 0: unknown */
 	bool is_pending; /* a better result is expected soon */
 	bool is_slow;    /* a result is still possible, but only worth the wait without any other address */
+	const struct kith_addr *early; /* those of one family, while the lookup of the other goes on */
+	size_t early_count;
 };
 
 /* Must not block. `host` is a valid, non-empty name from the service catalogue. */

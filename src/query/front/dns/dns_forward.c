@@ -53,13 +53,14 @@ struct kith_bytes kith_dns_upstream_ping(uint8_t out[KITH_DNS_UPSTREAM_MAX])
 }
 
 struct kith_bytes kith_dns_upstream_lookup(uint8_t out[KITH_DNS_UPSTREAM_MAX],
-					   const struct kith_dns_name *name, int family)
+					   const struct kith_dns_name *name, int family,
+					   bool has_edns)
 {
 	const struct kith_dns_question q = {.name = *name,
 					    .type = family == 4 ? LDNS_RR_TYPE_A
 								: LDNS_RR_TYPE_AAAA,
 					    .class = LDNS_RR_CLASS_IN,
-					    .has_edns = true};
+					    .has_edns = has_edns};
 
 	return kith_dns_upstream_query(out, &q, KITH_DNS_UDP_MOST);
 }
@@ -95,6 +96,24 @@ struct kith_bytes kith_dns_upstream_failure(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 	out[2] |= LDNS_QR_MASK;
 	out[3] = (uint8_t)((out[3] & LDNS_CD_MASK) | LDNS_RA_MASK | KITH_DNS_SERVFAIL);
 	return (struct kith_bytes){out, query.len};
+}
+
+struct kith_bytes kith_dns_upstream_error(uint8_t out[KITH_DNS_UPSTREAM_MAX],
+					  struct kith_bytes query, struct kith_bytes reply)
+{
+	const int rcode =
+		reply.len >= KITH_DNS_HEADER ? LDNS_RCODE_WIRE(reply.p) : KITH_DNS_SERVFAIL;
+	struct kith_bytes answer = kith_dns_upstream_failure(out, query);
+
+	if (rcode != KITH_DNS_FORMERR && rcode != KITH_DNS_NOTIMP && rcode != KITH_DNS_REFUSED)
+		return answer;
+	out[3] = (uint8_t)((out[3] & 0xf0) | rcode);
+	/* A client recognises a server without EDNS by the missing OPT record (RFC 6891, 7). */
+	if (rcode != KITH_DNS_REFUSED && LDNS_ARCOUNT(reply.p) == 0) {
+		ldns_write_uint16(out + LDNS_ARCOUNT_OFF, 0);
+		answer.len = question_end(query);
+	}
+	return answer;
 }
 
 bool kith_dns_upstream_is_identical(struct kith_bytes query, struct kith_bytes other)
@@ -133,6 +152,16 @@ bool kith_dns_upstream_is_refusal(struct kith_bytes reply)
 {
 	return reply.len >= KITH_DNS_HEADER && LDNS_RCODE_WIRE(reply.p) != KITH_DNS_SERVFAIL &&
 	       kith_dns_upstream_result(reply) == KITH_DNS_FAILURE;
+}
+
+enum kith_dns_fallback kith_dns_upstream_fallback(struct kith_bytes reply)
+{
+	if (reply.len < KITH_DNS_HEADER)
+		return KITH_DNS_NO_FALLBACK;
+	if (LDNS_RCODE_WIRE(reply.p) == KITH_DNS_FORMERR ||
+	    LDNS_RCODE_WIRE(reply.p) == KITH_DNS_NOTIMP)
+		return KITH_DNS_WITHOUT_EDNS;
+	return LDNS_TC_WIRE(reply.p) != 0 ? KITH_DNS_OVER_TCP : KITH_DNS_NO_FALLBACK;
 }
 
 /* The result may lie beyond the message. */

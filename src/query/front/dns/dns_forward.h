@@ -20,6 +20,9 @@ enum kith_dns_result {
 	KITH_DNS_RECORDS
 };
 
+/* The way to repeat a query whose reply is unusable. */
+enum kith_dns_fallback { KITH_DNS_NO_FALLBACK, KITH_DNS_OVER_TCP, KITH_DNS_WITHOUT_EDNS };
+
 struct kith_dns_question;
 
 /* Writes the upstream query for a client's question. */
@@ -32,18 +35,20 @@ struct kith_bytes kith_dns_upstream_probe(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 struct kith_bytes kith_dns_upstream_ping(uint8_t out[KITH_DNS_UPSTREAM_MAX]);
 /* Writes an upstream query for the addresses of a name; family is 4 or 6. */
 struct kith_bytes kith_dns_upstream_lookup(uint8_t out[KITH_DNS_UPSTREAM_MAX],
-					   const struct kith_dns_name *name, int family);
+					   const struct kith_dns_name *name, int family,
+					   bool has_edns);
 struct kith_dns_name kith_dns_upstream_name(struct kith_bytes query);
 /* Returns true if both ask for the same name and type. */
 bool kith_dns_upstream_is_same(struct kith_bytes query, struct kith_bytes other);
 /* Returns true if two upstream queries differ only in their ids and letter case. */
 bool kith_dns_upstream_is_identical(struct kith_bytes query, struct kith_bytes other);
 
-/* These four take any bytes as the reply. An error reply may lack the question. */
+/* These five take any bytes as the reply. An error reply may lack the question. */
 bool kith_dns_upstream_is_reply(struct kith_bytes query, struct kith_bytes reply);
 enum kith_dns_result kith_dns_upstream_result(struct kith_bytes reply);
 /* Returns true if the server did not try to resolve the name: any failure but SERVFAIL. */
 bool kith_dns_upstream_is_refusal(struct kith_bytes reply);
+enum kith_dns_fallback kith_dns_upstream_fallback(struct kith_bytes reply);
 /* Calls on_addr for each A and AAAA record of the answer section; the port is 0. */
 void kith_dns_upstream_addrs(struct kith_bytes reply,
 			     void (*on_addr)(void *ctx, struct kith_addr addr), void *ctx);
@@ -51,6 +56,10 @@ void kith_dns_upstream_addrs(struct kith_bytes reply,
 /* Writes the answer SERVFAIL. */
 struct kith_bytes kith_dns_upstream_failure(uint8_t out[KITH_DNS_UPSTREAM_MAX],
 					    struct kith_bytes query);
+/* Writes the answer for a reply that lacks the question, or for no reply: the server's FORMERR,
+ * NOTIMP or REFUSED, and otherwise SERVFAIL. */
+struct kith_bytes kith_dns_upstream_error(uint8_t out[KITH_DNS_UPSTREAM_MAX],
+					  struct kith_bytes query, struct kith_bytes reply);
 /* Turns a server's answer into the client's, in place: restores the id and the letter case,
  * and truncates an answer that is too long for UDP. Returns no bytes if the
  * message does not answer the query. */

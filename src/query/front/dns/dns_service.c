@@ -168,11 +168,14 @@ static bool put_addr_once(struct kith_dns_answer *a, const struct kith_addr *add
 	return true;
 }
 
-static struct kith_dns_lookup look_up(struct kith_dns_answer *a, struct kith_bytes host)
+static struct kith_dns_lookup look_up(struct kith_dns_answer *a, struct kith_bytes host,
+				      enum kith_dns_type type)
 {
-	const struct kith_dns_lookup found =
+	struct kith_dns_lookup found =
 		a->lookup != NULL ? a->lookup(a->lookup_ctx, host) : (struct kith_dns_lookup){.count = 0};
 
+	if (found.early_count > 0 && kith_dns_fits(found.early, type))
+		found = (struct kith_dns_lookup){.addrs = found.early, .count = found.early_count};
 	a->has_known_host |= found.count > 0;
 	a->has_unknown_host |= found.count == 0;
 	a->has_pending_host |= found.is_pending;
@@ -240,7 +243,7 @@ static bool put_host(struct kith_dns_answer *a, const struct kith_offer *o, enum
 		return true;
 	kith_dns_name_mean(&meaning, &name, a->set.domains, a->set.domain_count);
 	if (meaning.kind == KITH_DNS_FOREIGN) {
-		const struct kith_dns_lookup found = look_up(a, host);
+		const struct kith_dns_lookup found = look_up(a, host, type);
 
 		return put_shuffled(a, &found, type);
 	}
