@@ -9,6 +9,7 @@
 #include "agent/poller.h"
 #include "host/netwatch.h"
 #include "host/renewal.h"
+#include "host/rotation.h"
 #include "host/snapshot.h"
 #include "host/tcp.h"
 #include "host/udp.h"
@@ -42,6 +43,7 @@ struct kith_agent {
 	struct kith_saver *saver;
 	struct kith_poll_source saver_done;
 	struct kith_renewal_store renewal;
+	struct kith_rotation_store rotation;
 	struct kith_snapshot snapshot;
 	uint32_t epoch; /* the last one that the node asked to store */
 	uint64_t epoch_token;

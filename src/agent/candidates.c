@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/external.h"
 #include "base/mem.h"
+#include "base/service_marks.h"
 #include <stdlib.h>
 
 /* The vote of an external service's checker is its health, plus one of these offsets. */
@@ -40,7 +41,7 @@ static struct record record_of(const struct kith_service *s, const char *zone, u
 
 	if (has_mark(s, KITH_EXTERNAL_KEY) && kith_text_next(s->addrs, &at, &address))
 		r.owner = kith_external_owner(address, s->port);
-	if (kith_bytes_equal(s->note, kith_bytes_of("not checked yet")))
+	if (kith_bytes_equal(s->note, kith_bytes_of(KITH_CHECKS_UNCHECKED)))
 		r.vote += UNCHECKED;
 	else if (s->quarantined)
 		r.vote += QUARANTINED;
@@ -143,7 +144,7 @@ static void remove_critical(struct records *r)
 		has_live |= r->all[i].service.health != KITH_SERVICE_CRITICAL;
 	for (uint32_t i = 0; i < r->count; i++)
 		if (has_live ? r->all[i].service.health != KITH_SERVICE_CRITICAL
-			     : has_mark(&r->all[i].service, "kith-fail-open"))
+			     : has_mark(&r->all[i].service, KITH_FAIL_OPEN_KEY))
 			r->all[kept++] = r->all[i];
 	r->count = kept;
 }

@@ -2,6 +2,7 @@
 /* Passes the agent's input to the node, runs the timers, and carries out the node's output. */
 #include "agent/agent.h"
 #include "agent/lookup.h"
+#include "base/lifetime.h"
 #include "base/time.h"
 #include "host/clock.h"
 #include "host/identity.h"
@@ -208,22 +209,32 @@ void kith_agent_report_clock(struct kith_agent *a)
 	kith_clock_report(a->node, !is_filtered && kith_clock_is_trusted());
 }
 
+/* A ticket's certificate may last only a week, and is then no concern on its first day. */
+static bool ends_soon(const struct kith_member *self, int64_t now_s)
+{
+	const int64_t left_s = self->certificate_not_after - now_s;
+	struct kith_certificate c;
+
+	return left_s < EXPIRY_WARNING_S &&
+	       (kith_certificate_read(self->certificate.p, self->certificate.len, &c) != 0 ||
+		left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / KITH_LIFETIME_LAST_PART);
+}
+
 static void report_clock(struct kith_agent *a, kith_us now)
 {
+	const int64_t now_s = kith_clock_unix_ms() / 1000;
 	struct kith_member self;
-	long long left_s;
 
 	a->clock_due = now + clock_period_us;
 	kith_agent_report_clock(a);
 	kith_node_self(a->node, &self);
 	if (kith_node_renewal_pending(a->node, &self.mid))
 		kith_renewal_store(&a->renewal, a->join_path);
-	left_s = self.certificate_not_after - kith_clock_unix_ms() / 1000;
-	if (left_s >= EXPIRY_WARNING_S || now < a->expiry_warning_due)
+	if (now < a->expiry_warning_due || !ends_soon(&self, now_s))
 		return;
 	a->expiry_warning_due = now + DAY_S * KITH_SECOND;
 	kith_agent_warn(&a->events, "the certificate of %s ends in %lld hours; renew it", self.name,
-			left_s / 3600);
+			(long long)(self.certificate_not_after - now_s) / 3600);
 }
 
 /* Runs the timers and the node's outputs. Returns the next deadline. */
@@ -244,6 +255,7 @@ static kith_us tick(struct kith_agent *a)
 		a->epoch_due = KITH_NEVER;
 		kith_saver_epoch(a->saver, a->epoch, a->epoch_token);
 	}
+	kith_rotation_store_turn(&a->rotation, a->join_path);
 	if (a->snapshot.due <= now)
 		kith_snapshot_step(&a->snapshot);
 	at = kith_agent_transport_tick(a); /* it can give the node input */

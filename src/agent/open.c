@@ -189,6 +189,30 @@ static void restore(struct kith_agent *a, struct opening *o)
 	kith_agent_events_restore(&a->events, a->node);
 }
 
+static void on_rotation_stored(void *agent, const char *why)
+{
+	struct kith_agent *a = agent;
+
+	if (why != NULL)
+		kith_agent_warn(&a->events, "cannot store the new cluster key: %s", why);
+}
+
+static bool restore_rotation(struct kith_agent *a, struct kith_report *errors)
+{
+	enum kith_file_result result;
+
+	a->rotation = (struct kith_rotation_store){.snapshot = &a->snapshot,
+						   .state = &a->state,
+						   .on_done = on_rotation_stored,
+						   .ctx = a};
+	result = kith_rotation_store_restore(&a->rotation, errors);
+	if (result == KITH_FILE_BAD) {
+		kith_agent_warn(&a->events, "%s", kith_report_text(errors));
+		kith_report_clear(errors);
+	}
+	return !kith_file_is_unread(result);
+}
+
 /* Writes the first epoch in this thread, so that a disk error fails the open. */
 static int start(struct kith_agent *a, struct opening *o)
 {
@@ -201,6 +225,8 @@ static int start(struct kith_agent *a, struct opening *o)
 				"cannot read " KITH_STATE_KEPT "; check its owner and the disk");
 		return KITH_ESYSTEM;
 	}
+	if (!restore_rotation(a, &o->errors))
+		return KITH_ESYSTEM;
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
 	if (a->epoch_due == KITH_NEVER)
@@ -225,6 +251,7 @@ static void destroy(struct kith_agent *a)
 
 	kith_saver_free(&a->saver);
 	kith_renewal_store_fini(&a->renewal);
+	kith_rotation_store_fini(&a->rotation);
 	kith_follow_fini(&a->follow);
 	kith_tcp_free(&a->tcp);
 	kith_udp_free(&a->udp);

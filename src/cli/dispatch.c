@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/dispatch.h"
 
-#include "cli/host/place.h"
 #include "cli/host/ssh.h"
 #include "client/exchange.h"
 
@@ -110,38 +109,33 @@ static enum kith_exit prepare_change(struct kith_cli *c, const struct kith_verb 
 	return KITH_EXIT_YES;
 }
 
-static bool is_among(const struct kith_verb *verb, const char *names)
-{
-	char word[32];
-
-	snprintf(word, sizeof(word), " %s ", verb->name);
-	return strstr(names, word) != NULL;
-}
-
 /* A verb that uses this host's files or programs must not mix them with another host's kithd. */
-static enum kith_exit prepare_via(struct kith_cli *c, const struct kith_verb *verb,
-				  const struct kith_args *a)
+static enum kith_exit run_verb(struct kith_cli *c, const struct kith_verb *verb,
+			       const struct kith_args *a)
 {
 	const char *socket = kith_args_get(a, "socket"), *flag = kith_args_get(a, "via");
 	const char *login = flag != NULL ? flag : getenv("KITH_VIA");
 	const char *source = flag != NULL ? "--via" : "KITH_VIA";
-	const bool is_offline =
-		is_among(verb, " admit completion demo help init issued key version ");
+	const enum kith_via use = verb->via != NULL ? verb->via(a) : KITH_VIA_USED;
+	struct kith_ssh ssh = {.flag = source, .login = login, .socket = socket};
+	enum kith_exit got;
 
-	if (flag == NULL && (login == NULL || *login == '\0' || socket != NULL || is_offline))
-		return KITH_EXIT_YES;
-	if (is_offline || is_among(verb, " config handle join leave run start ") ||
-	    kith_args_has(a, "install"))
+	if (use == KITH_VIA_NEEDLESS ||
+	    (flag == NULL &&
+	     (login == NULL || *login == '\0' || socket != NULL || use == KITH_VIA_IGNORED)))
+		return verb->run(c, a);
+	if (use != KITH_VIA_USED)
 		return kith_cli_fail(
 			c, KITH_EXIT_USAGE, "usage",
 			verb == &kith_verb_admit
 				? "name the new host with --ssh"
 				: "log in to the other host, and run the command there",
 			"%s does not apply to '%s', which acts on this host", source, verb->name);
-	if (kith_ssh_check(c, source, login) != KITH_EXIT_YES)
-		return KITH_EXIT_USAGE;
-	c->via = login;
-	return kith_ssh_forward(c, socket != NULL ? socket : kith_place_system_socket());
+	got = kith_ssh_open(c, &ssh);
+	if (got == KITH_EXIT_YES)
+		got = verb->run(c, a);
+	kith_ssh_close(c);
+	return got;
 }
 
 /* Answers --help as `kith help NAME` does; name may be NULL. */
@@ -180,9 +174,7 @@ static enum kith_exit run(struct kith_cli *c, int argc, char **argv)
 	got = check_operands(c, verb, &args);
 	if (got == KITH_EXIT_YES)
 		got = prepare_change(c, verb, &args);
-	if (got == KITH_EXIT_YES)
-		got = prepare_via(c, verb, &args);
-	return got == KITH_EXIT_YES ? verb->run(c, &args) : got;
+	return got == KITH_EXIT_YES ? run_verb(c, verb, &args) : got;
 }
 
 int kith_cli_run(int argc, char **argv, FILE *out, FILE *err)

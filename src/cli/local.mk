@@ -19,8 +19,12 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/chain.h \
 	%D%/admission/confirm.c \
 	%D%/admission/confirm.h \
+	%D%/admission/current_key.c \
+	%D%/admission/current_key.h \
 	%D%/admission/delivery.c \
 	%D%/admission/delivery.h \
+	%D%/admission/file_failure.c \
+	%D%/admission/file_failure.h \
 	%D%/admission/former.c \
 	%D%/admission/former.h \
 	%D%/admission/impact.c \
@@ -37,6 +41,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/log_file.h \
 	%D%/admission/loss.c \
 	%D%/admission/loss.h \
+	%D%/admission/mend.c \
+	%D%/admission/mend.h \
 	%D%/admission/passphrase.c \
 	%D%/admission/passphrase.h \
 	%D%/admission/pool.c \
@@ -45,16 +51,30 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/remote.h \
 	%D%/admission/renewer.c \
 	%D%/admission/renewer.h \
+	%D%/admission/renewer_dates.c \
+	%D%/admission/renewer_dates.h \
+	%D%/admission/renewer_new.c \
+	%D%/admission/renewer_new.h \
 	%D%/admission/retire.c \
 	%D%/admission/retire.h \
 	%D%/admission/revocation.c \
 	%D%/admission/revocation.h \
+	%D%/admission/rotation.c \
+	%D%/admission/rotation.h \
+	%D%/admission/rotation_report.c \
+	%D%/admission/rotation_report.h \
 	%D%/admission/running.c \
 	%D%/admission/running.h \
+	%D%/admission/scripted.c \
+	%D%/admission/scripted.h \
 	%D%/admission/seeds.c \
 	%D%/admission/seeds.h \
 	%D%/admission/signed.c \
 	%D%/admission/signed.h \
+	%D%/admission/standing.c \
+	%D%/admission/standing.h \
+	%D%/admission/target.c \
+	%D%/admission/target.h \
 	%D%/admission/vouch.c \
 	%D%/admission/vouch.h \
 	%D%/common/answer.c \
@@ -81,6 +101,8 @@ libkith_cli_la_SOURCES = \
 	%D%/handle/waiting.h \
 	%D%/handle/worker.c \
 	%D%/handle/worker.h \
+	%D%/host/channels.c \
+	%D%/host/channels.h \
 	%D%/host/child.c \
 	%D%/host/child.h \
 	%D%/host/descendants.c \
@@ -146,6 +168,7 @@ libkith_cli_la_SOURCES = \
 	%D%/verbs/cmd_register.c \
 	%D%/verbs/cmd_release.c \
 	%D%/verbs/cmd_reload.c \
+	%D%/verbs/cmd_remote.c \
 	%D%/verbs/cmd_renew.c \
 	%D%/verbs/cmd_report.c \
 	%D%/verbs/cmd_revoke.c \

@@ -121,12 +121,15 @@ static int dial_app_socket(struct kith_exchange *x, const struct sockaddr_un *co
 
 static int greet(struct kith_exchange *x)
 {
+	const char *sudo_user = getuid() == 0 ? getenv("SUDO_USER") : NULL;
 	struct kith_writer w;
 	struct kith_buf body;
 	int rc;
 
 	kith_request_begin(&w, &body);
 	kith_write_key_u64(&w, "Version", RPC_VERSION);
+	if (sudo_user != NULL) /* for the history; earlier releases ignore the key */
+		kith_write_key_text(&w, "SudoUser", sudo_user);
 	kith_write_end(&w);
 	rc = kith_exchange_send(x, "handshake", &body, x->deadline_ms);
 	kith_buf_fini(&body);

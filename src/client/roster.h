@@ -2,11 +2,11 @@
 /*
  * client/roster.h: a follower's circuit breakers, and the order that they give to its picks.
  *
- *	copy --kith_roster_next()--> roster --kith_ranking_new()--> ranking --> picks
+ *     copy --kith_roster_next()--> roster --kith_ranking_new()--> ranking --> picks
  *
  * A roster pairs each instance of a copy with a breaker. Successive rosters share that breaker
- *while the instance's run lasts, so a late report cannot reach the next run. Rosters and rankings
- *never change, and any thread may call these functions.
+ * while the instance's run lasts, so a late report cannot reach the next run. Rosters and rankings
+ * never change, and any thread may call these functions.
  */
 #ifndef KITH_CLIENT_ROSTER_H
 #define KITH_CLIENT_ROSTER_H

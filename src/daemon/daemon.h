@@ -42,6 +42,7 @@
 #include "daemon/net/transport.h"
 #include "host/identity.h"
 #include "host/netwatch.h"
+#include "host/rotation.h"
 #include "host/snapshot.h"
 #include "query/calls/app.h"
 #include "query/request/wait.h"
@@ -104,6 +105,8 @@ struct kith_daemon {
 	struct kith_saver *saver;
 	ev_io saver_done;
 	struct kith_renewal_store renewal;
+	struct kith_rotation_store rotation;
+	bool is_rotation_failing;
 	struct kith_snapshot snapshot;
 	ev_timer snapshot_timer;
 	struct kith_journal journal;

@@ -136,7 +136,7 @@ int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args, struct ki
 	return 0;
 }
 
-void kith_dev_greet(const struct kith_dev *v, const struct kith_daemon *d, FILE *out)
+static void greet(const struct kith_dev *v, const struct kith_daemon *d, FILE *out)
 {
 	struct kith_member self;
 	char addr[KITH_ADDR_TEXT_MAX], path[KITH_PATH_MAX];
@@ -164,6 +164,28 @@ void kith_dev_greet(const struct kith_dev *v, const struct kith_daemon *d, FILE 
 			kith_addr_print(&d->http_sockets.tcp.all[0].addr, addr, sizeof addr));
 	fprintf(out, "  production   man kithd\n");
 	fflush(out);
+}
+
+static void on_turn(struct ev_loop *loop, ev_prepare *turn, int events)
+{
+	const struct kith_dev *v = turn->data;
+	struct kith_view view;
+
+	(void)events;
+	kith_node_view(v->daemon->host.node, &view);
+	if (!view.started)
+		return;
+	ev_prepare_stop(loop, turn);
+	greet(v, v->daemon, stdout);
+}
+
+void kith_dev_greet(struct kith_dev *v, const struct kith_daemon *d)
+{
+	v->daemon = d;
+	ev_prepare_init(&v->turn, on_turn);
+	ev_set_priority(&v->turn, EV_MINPRI); /* after the daemon's own turn */
+	v->turn.data = v;
+	ev_prepare_start(d->host.loop, &v->turn);
 }
 
 void kith_dev_remove(struct kith_dev *v)

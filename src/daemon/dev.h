@@ -15,13 +15,15 @@ struct kith_dev {
 	char config[KITH_PATH_MAX];
 	char texts[5][512];   /* of the overrides */
 	struct kith_args args; /* the caller's with ours before them */
+	const struct kith_daemon *daemon;
+	ev_prepare turn; /* runs until the greeting */
 };
 
 /* Makes the directory and what lies in it. 0, or an exit code with sentences in r. */
 KITH_MUST_USE int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args,
 				   struct kith_report *r);
-/* What to try next, for a daemon that has started. */
-void kith_dev_greet(const struct kith_dev *v, const struct kith_daemon *d, FILE *out);
+/* Prints what to try next, once the node has stored its epoch: those commands fail until then. */
+void kith_dev_greet(struct kith_dev *v, const struct kith_daemon *d);
 /* Removes the directory. */
 void kith_dev_remove(struct kith_dev *v);
 

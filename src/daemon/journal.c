@@ -132,7 +132,7 @@ static void answer(struct kith_daemon *d)
 
 	snprintf(message, sizeof(message), "cannot read the history: %s", strerror(error));
 	kith_history_found(&d->app, kith_control_time(), s->query.ticket,
-			   (struct kith_bytes){s->lines.p, s->lines.len}, s->total,
+			   (struct kith_bytes){s->lines.p, s->lines.len}, s->total, s->reach,
 			   error != 0 ? message : NULL);
 	reset(&s->lines, KITH_RPC_OUT_MAX);
 	s->count = s->total = 0;

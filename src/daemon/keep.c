@@ -185,6 +185,24 @@ static void on_certificate_timer(struct ev_loop *loop, ev_timer *timer, int even
 	kith_keep_certificate(timer->data);
 }
 
+/* --- rotated cluster keys -------------------------------------------------------------------- */
+
+static void on_rotation_stored(void *daemon, const char *why)
+{
+	struct kith_daemon *d = daemon;
+
+	kith_stored_report(d, KITH_STATE_ROTATION, &d->is_rotation_failing, why);
+}
+
+static enum kith_file_result restore_rotation(struct kith_daemon *d, struct kith_report *why)
+{
+	struct kith_report r = {0};
+
+	d->rotation = (struct kith_rotation_store){
+		.snapshot = &d->snapshot, .state = &d->state, .on_done = on_rotation_stored, .ctx = d};
+	return kith_stored_end_read(d, kith_rotation_store_restore(&d->rotation, &r), &r, why);
+}
+
 /* --- life ------------------------------------------------------------------------------------ */
 
 bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid)
@@ -213,6 +231,8 @@ int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report 
 	kith_node_retain_failed(d->host.node, d->directory.alone.keeps);
 	result = restore(d, r); /* first, because every stop saves it */
 	if (result == KITH_FILE_OK)
+		result = restore_rotation(d, r);
+	if (result == KITH_FILE_OK)
 		result = kith_retry_file_restore(d, r);
 	if (result == KITH_FILE_OK)
 		result = kith_name_file_restore(d, r);
@@ -233,5 +253,6 @@ void kith_keep_stop(struct kith_daemon *d)
 	kith_saver_free(&d->saver);
 	ev_timer_stop(d->host.loop, &d->certificate_timer);
 	kith_renewal_store_fini(&d->renewal);
+	kith_rotation_store_fini(&d->rotation);
 	kith_journal_stop(d);
 }

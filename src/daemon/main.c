@@ -17,7 +17,7 @@ static void print_version(bool with_libraries)
 	       kith_httpd_version());
 }
 
-static int run(const struct kith_args *args, const struct kith_dev *dev, struct kith_report *r)
+static int run(const struct kith_args *args, struct kith_dev *dev, struct kith_report *r)
 {
 	struct kith_daemon *d = calloc(1, sizeof *d);
 	int code;
@@ -29,7 +29,7 @@ static int run(const struct kith_args *args, const struct kith_dev *dev, struct 
 	code = kith_daemon_start(d, args, r);
 	if (code == 0 && args->mode == KITH_MODE_RUN) {
 		if (dev != NULL)
-			kith_dev_greet(dev, d, stdout);
+			kith_dev_greet(dev, d);
 		ev_run(d->host.loop, 0);
 		code = d->exit_code;
 	}

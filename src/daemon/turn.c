@@ -136,6 +136,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_offering_turn(d);
 	kith_journal_turn(d);
 	kith_name_file_turn(d);
+	kith_rotation_store_turn(&d->rotation, kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE));
 	kith_limits_turn(d);
 	streams_due = kith_tcp_tick(d->transport.tcp);
 	kith_stop_look(d);

@@ -7,6 +7,7 @@
 #include "host/identity.h"
 
 #include <ctype.h>
+#include <kith/rotation.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -199,6 +200,26 @@ static const char *reason(const struct kith_enrolment *e)
 									: verdict];
 }
 
+bool kith_enrol_apply_rotation(struct kith_idfile *f, const struct kith_state *s)
+{
+	struct kith_report ignored = {0};
+	struct kith_idfile before = *f;
+	char path[KITH_PATH_MAX], *bytes;
+	bool is_changed;
+	size_t len;
+
+	if (kith_file_read(kith_state_path(s, KITH_STATE_ROTATION, path), 0, &bytes, &len,
+			   &ignored) == KITH_FILE_OK) {
+		(void)!kith_rotation_apply((struct kith_bytes){(uint8_t *)bytes, len}, f->cluster,
+					   f->cluster_keys, &f->cluster_key_count);
+		kith_file_free(&bytes, len);
+	}
+	is_changed = !has_same_keys_and_seeds(f, &before);
+	kith_idfile_wipe(&before);
+	kith_report_clear(&ignored);
+	return is_changed;
+}
+
 enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 					 const struct kith_idfile *offered, struct kith_report *r)
 {
@@ -218,6 +239,8 @@ enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 		snprintf(e->why, sizeof e->why, "%s", reason(e));
 	if (kith_plan_refuses(p))
 		return KITH_FILE_OK;
+	if (!p->leaves_cluster && kith_enrol_apply_rotation(&p->file, e->stored.state))
+		p->skips_key = kith_idfile_key_place(&p->file, offered->cluster_keys[0]) != 0;
 	e->changes_keys_or_seeds = !has_same_keys_and_seeds(&p->file, &e->installed);
 	e->changes_file = kith_plan_certifies(p) || e->changes_keys_or_seeds ||
 			  p->file.keys_issued_s != e->installed.keys_issued_s;

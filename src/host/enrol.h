@@ -34,5 +34,8 @@ enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 /* Carries the plan out. The caller holds the member's lock unless in.is_running. */
 enum kith_file_result kith_enrol_commit(struct kith_enrolment *e, struct kith_report *r);
 void kith_enrol_close(struct kith_enrolment *e);
+/* Gives *f the cluster keys that a member with this file and state directory would use. Returns
+ * whether they differ from the file's. */
+bool kith_enrol_apply_rotation(struct kith_idfile *f, const struct kith_state *s);
 
 #endif

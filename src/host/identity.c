@@ -152,6 +152,20 @@ enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *pat
 	return result == KITH_FILE_OK ? find_identity(id, state, path, is_installed, r) : result;
 }
 
+/* An embedded member gets only the first line of an error, and the cure comes last. */
+static void add_as_one_line(struct kith_report *r, const char *lines)
+{
+	char joined[1024] = "";
+
+	for (const char *end; (end = strchr(lines, '\n')) != NULL; lines = end + 1) {
+		const size_t len = strlen(joined);
+
+		snprintf(joined + len, sizeof(joined) - len, "%s%.*s", len > 0 ? "; " : "",
+			 (int)(end - lines), lines);
+	}
+	kith_report_add(r, NULL, 0, "%s", joined);
+}
+
 /* An installed identity had an epoch. Without it, old records of this member could be replayed. */
 enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,
 					  const struct kith_mid *mid,
@@ -163,8 +177,7 @@ enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,
 	struct kith_report *to = result == KITH_FILE_OK ? hints : r;
 
 	if (found.count > 0)
-		kith_report_add(to, NULL, 0, "%.*s", (int)strlen(kith_report_text(&found)) - 1,
-				kith_report_text(&found));
+		add_as_one_line(to, kith_report_text(&found));
 	kith_report_clear(&found);
 	if (result != KITH_FILE_ABSENT || !is_installed)
 		return result;

@@ -18,6 +18,8 @@ libkith_host_la_SOURCES = \
 	%D%/renewal.h \
 	%D%/netwatch.c \
 	%D%/netwatch.h \
+	%D%/rotation.c \
+	%D%/rotation.h \
 	%D%/route.c \
 	%D%/route.h \
 	%D%/saver.c \

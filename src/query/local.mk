@@ -31,6 +31,8 @@ noinst_LTLIBRARIES += libkith_query.la
 libkith_query_la_SOURCES = \
 	%D%/broadcast/fleet.c \
 	%D%/broadcast/fleet.h \
+	%D%/broadcast/fleet_report.c \
+	%D%/broadcast/fleet_report.h \
 	%D%/broadcast/follow.c \
 	%D%/broadcast/follow.h \
 	%D%/broadcast/inquiry.c \
@@ -61,6 +63,7 @@ libkith_query_la_SOURCES = \
 	%D%/calls/native.c \
 	%D%/calls/native.h \
 	%D%/calls/native_renew.c \
+	%D%/calls/native_rotation.c \
 	%D%/calls/native_stats.c \
 	%D%/calls/native_status.c \
 	%D%/calls/native_trust.c \
@@ -69,6 +72,7 @@ libkith_query_la_SOURCES = \
 	%D%/calls/services.c \
 	%D%/calls/services.h \
 	%D%/calls/services_check.c \
+	%D%/calls/services_counts.c \
 	%D%/calls/services_failover.c \
 	%D%/calls/services_list.c \
 	%D%/calls/services_pick.c \
@@ -121,6 +125,8 @@ libkith_query_la_SOURCES = \
 	%D%/request/request.h \
 	%D%/request/wait.c \
 	%D%/request/wait.h \
+	%D%/state/absence.c \
+	%D%/state/absence.h \
 	%D%/state/changes.c \
 	%D%/state/changes.h \
 	%D%/state/feed.c \
@@ -144,6 +150,7 @@ libkith_query_la_SOURCES = \
 	%D%/state/problem_report.c \
 	%D%/state/problems.c \
 	%D%/state/problems.h \
+	%D%/state/problems_members.c \
 	%D%/state/problems_network.c \
 	%D%/state/problems_renewal.c \
 	%D%/state/problems_services.c \

@@ -26,6 +26,7 @@ int main(int argc, char **argv)
 {
 	struct kith_agent_config config = {.size = sizeof config, .listen = "127.0.0.1:0"};
 	const struct kith_agent_event *e;
+	struct kith_member self;
 	struct kith_agent *a;
 	char why[512];
 
@@ -38,6 +39,8 @@ int main(int argc, char **argv)
 		fprintf(stderr, "%s\n", why);
 		return 1;
 	}
+	kith_node_self(kith_agent_node(a), &self);
+	fprintf(stderr, "opened as %s\n", self.name);
 	while (kith_agent_next(a, -1, &e) >= 0)
 		if (e != NULL && e->kind == KITH_AGENT_MESSAGE)
 			read_messages(a);

@@ -48,12 +48,13 @@ mount_ticket 1d
 try timeout 20 "$tmp/embedded" "$tmp/mounted" "$tmp/app" db
 claim_exit "a name outside the ticket is refused" 1 "db does not match" 'app-*'
 spawn nameless
-check "a ticket gives a name" prints nameless 'certificate of app-[0-9a-f]\{8\} ends'
+check "a ticket gives a name" prints nameless '^opened as app-[0-9a-f]\{8\}$'
 stop nameless KILL
 spawn app app-1
 check "a member opens from a ticket" until_true sees a alive app-1
 ask a -q event flush
 check "its wait ends for an event" prints app '^event flush$'
+check "a fresh ticket causes no warning of its end" test "$(grep -c 'ends in' "$tmp/app.log")" -eq 0
 for key in k l m; do
 	check "it answers a query with kith's pick for $key" until_true picks_alike $key
 done
@@ -107,7 +108,7 @@ for stale in 5d 1d; do
 	stop app KILL
 	mount_ticket $stale
 	spawn app
-	check "after a crash it has its name" prints app 'certificate of app-1 ends'
+	check "after a crash it has its name" prints app '^opened as app-1$'
 	check "and ticket $stale has undone nothing" cmp "$tmp/app/cluster.join" "$tmp/before"
 done
 stop app KILL
@@ -120,12 +121,13 @@ claim_exit "another member's kithd does not count" 3 "not yet in effect"
 
 # ---- an image
 
+signed key copy "$tmp/a/cluster.join"
 cp "$tmp/app/identity" "$tmp/before"
 echo 00000000 >"$tmp/app/machine"
 ticket 6d
 mount_ticket 6d
 spawn app app-2
-check "a member opens in the directory of another machine" prints app 'certificate of app-2 ends'
+check "a member opens in the directory of another machine" prints app '^opened as app-2$'
 if grep -qs '^[0-9a-f]\{32\}$' /etc/machine-id; then
 	check "it sets the former identity aside" cmp "$tmp"/app/former-*/identity "$tmp/before"
 	check "and has a new one" test "$(cksum <"$tmp/app/identity")" != "$(cksum <"$tmp/before")"
@@ -138,7 +140,7 @@ cp "$tmp/app/identity" "$tmp/before"
 signed ticket --ttl 7d --name 'job-*' >"$tmp/7d"
 mount_ticket 7d
 spawn app
-check "a ticket for other names renames the member" prints app 'certificate of job-'
+check "a ticket for other names renames the member" prints app '^opened as job-'
 check "which keeps its identity" cmp "$tmp/app/identity" "$tmp/before"
 stop app KILL
 done_testing

@@ -194,8 +194,8 @@ run key list --state "$(printf '%05000d' 0)"
 check "a state directory that is too long" refuses 2 "the path is too long"
 run key list --authority "$(printf '%05000d' 0)"
 check "an authority file likewise" refuses 2 "the path is too long"
-run key rotate
-check "an unknown subcommand" refuses 2 "unknown subcommand 'rotate'"
+run key shred
+check "an unknown subcommand" refuses 2 "unknown subcommand 'shred'"
 run key add
 check "a missing argument" refuses 2 "key add: missing argument"
 run key new 2.key

@@ -17,6 +17,7 @@ from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
 
 SOURCE = Path(__file__).resolve().parents[2]
 ROOT = ("-a", "prod.authority")
+OFFLINE = ("-s", "none.sock")
 REFUSED, BAD = 6, 78
 os.umask(0o077)
 
@@ -86,12 +87,12 @@ class Fleet:
     def copy_keys_to_pool(self):
         self.first.kith("authority", "pool", self.pool, *ROOT)
 
-    def ticket(self, days):
+    def ticket(self, days, *words):
         self.number += 1
         self.clock.set(2 * self.number / DAY_S)
         return self.first.ask("ticket", "--ttl", f"{days}d", "--seed", self.first.listen, "--seed",
                               self.first.listen.split(":")[0] + f":{self.number}",
-                              "-a", self.pool + ".pool")
+                              "-a", self.pool + ".pool", *words)
 
     def offer(self, text, code=0, restarts=True):
         """Only a restart shows that a member has looked at a file that changes nothing."""
@@ -118,9 +119,9 @@ class Fleet:
             except AssertionError as error:
                 raise AssertionError(f"{host.name} differs: {self.first.member(host.name)}") from error
 
-    def later(self):
+    def later(self, *words):
         self.days += 1
-        self.take(self.ticket(self.days))
+        self.take(self.ticket(self.days, *words))
 
     def earlier(self):
         self.offer(self.rng.choice(self.taken))
@@ -178,7 +179,7 @@ class Fleet:
                 self.later()
             self.settle()
         Path(self.pool + ".pool").write_text(stale_pool)
-        self.later()  # this ticket still has the dropped key
+        self.later(*OFFLINE)  # this ticket still has the dropped key
         self.copy_keys_to_pool()
 
 
@@ -269,7 +270,7 @@ def latecomers():
     until(lambda: first.sees(late))
     first.kith("renew", "--auto", "-a", "app.pool")
     until(Path("late/certificate").exists)
-    late.install(ticket("-a", "stale.pool"))
+    late.install(ticket("-a", "stale.pool", *OFFLINE))
     check("an outdated pool file cuts no renewed host off", stored(late, "cluster-key") == [key])
 
     first.kith("revoke", "late", *ROOT)

@@ -32,8 +32,8 @@ ask c -q reload
 check "a host reports its pending setting" reports c restart_needed
 check "the asking host itself is healthy" ask a status
 survey
-claim_exit "it shows the problems of the others" 1 "degraded: 2 of 3" "problems: disk_failing" \
-	"needs restart: timing.profile"
+claim_exit "it shows the problems of the others" 1 "degraded: b reported a problem; 2 of 3" \
+	"problems: disk_failing" "needs restart: timing.profile"
 survey --json
 claim_exit "also as JSON" 1 '"pending_settings"' '"disk_failing"'
 rm -r "$tmp/b/retries"

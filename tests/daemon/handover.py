@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: ISC
 """Restarts kithd under a service manager that holds its listeners. The test is the manager."""
 
+import contextlib
 import fcntl
 import os
+import random
 import signal
 import socket
 import subprocess
@@ -25,6 +27,17 @@ def check(name, is_good):
 
 def kith(*words):
     subprocess.run([BUILD / "kith", "-q", "-s", "./kithd.sock", *words], check=True, stdout=sys.stderr)
+
+
+def unassigned_port():
+    """The kernel could give a port of its own range to another program while kithd is down."""
+    lowest = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
+    for port in random.sample(range(lowest // 2, lowest), 100):
+        with contextlib.suppress(OSError), socket.socket(type=socket.SOCK_DGRAM) as udp:
+            udp.bind(("127.0.0.1", port))
+            socket.create_server(("127.0.0.1", port)).close()
+            return port
+    raise OSError("no port is free")
 
 
 class Manager:
@@ -142,8 +155,8 @@ def scenes(m):
         m.spawn(dns, LISTEN_FDS=count)
         check(f"LISTEN_FDS={count} is refused", m.stop(0) == 78 and message in Path("log").read_text())
 
-    m.held = []
-    m.start(dns, FDSTORE="0")
+    m.held, port = [], unassigned_port()
+    m.start(f"dns.listen=127.0.0.1:{port}", FDSTORE="0")
     # A lost datagram would show only after the whole timeout.
     check("without a store the same lookups fail", not m.restarts_unnoticed(port, "UDP", FDSTORE="0"))
     check("and a stop removes the sockets", m.stop() == 0 and not list(Path().glob("*.sock")))

@@ -15,7 +15,7 @@ APPS, READERS = [group for group in grp.getgrall() if group.gr_gid != 0][:2]
 ANN, BOB = (61001, APPS.gr_gid), (61002, APPS.gr_gid)
 READER, STRANGER = (61003, READERS.gr_gid), (61004, 61004)
 READS = set("version status ready members member why rtt dns changes services pick failovers failover "
-            "checks stats watch_services watch_members openapi.json".split())
+            "fleet counts checks stats watch_services watch_members openapi.json".split())
 WRITES = {"register", "deregister", "check", "maintenance"}
 
 

@@ -128,11 +128,10 @@ def programs_send_any_host(d):
     assert not d.is_undrained()
 
 
-def the_button_follows_the_right(d):
+def the_button_works_everywhere(d):
     for listener in "http", "http.sock", "page.sock":
         for headers in SAME_ORIGIN, *UNMARKED:
-            is_shown = '"survey").hidden = false' in d.fetch(listener, OWN, "/page.js", headers)[1]
-            assert is_shown == (d.fetch(listener, OWN, "/kith/v1/fleet", headers)[0] == 200), listener
+            assert d.fetch(listener, OWN, "/kith/v1/fleet", headers)[0] == 200, listener
 
 
 def rpc_ignores_the_body_of_a_post(d):
@@ -148,4 +147,4 @@ if __name__ == "__main__":
     http_lib.main(Daemon, [another_origin_is_refused, a_rebound_name_is_refused,
                            an_unverified_browser_sees_no_secret, a_browser_only_reads_on_a_unix_socket,
                            the_documented_socket_only_reads, programs_send_any_host,
-                           the_button_follows_the_right, rpc_ignores_the_body_of_a_post])
+                           the_button_works_everywhere, rpc_ignores_the_body_of_a_post])

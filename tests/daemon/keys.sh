@@ -53,6 +53,11 @@ check "as the second" test "$(ids b)" = "$old$new "
 key a drop "${old% }" 2>"$tmp/out"
 check "the key to send with is not dropped" test $? -eq 6
 check "a line that is no key is none" test "$(echo nonsense | key a add - 2>&1 | grep -c 'not a valid cluster key')" = 1
+ask a status --all >"$tmp/out" 2>&1
+check "the fleet's status notes the host that lags" grep -q 'note: d: other cluster keys' "$tmp/out"
+on_each a add --first "$tmp/new.key"
+ask a status --all >"$tmp/out" 2>&1
+check "and fails once that host refuses a key in use" grep -q '^degraded: .*other cluster keys' "$tmp/out"
 stop d TERM
 check "each sends with it" on_each "a b c" add --first "$tmp/new.key"
 check "as the first" test "$(ids c)" = "$new $old"
@@ -81,6 +86,19 @@ check "it is in, without a restart" until_true sees d alive b
 check "and seen" until_true sees b alive d
 
 # ---- the authority's file
+
+cp -p "$tmp/test.authority" "$tmp/stale"
+for words in ticket "admit e" "renew b --file"; do
+	# shellcheck disable=SC2086 # several words
+	ask a $words --authority "$tmp/stale" >"$tmp/printed" 2>"$tmp/out"
+	check "kith $words prints no dropped key" test $? -eq 6 -a ! -s "$tmp/printed"
+done
+check "and names the cure" grep -q 'kith key copy' "$tmp/out"
+"$kith" key copy "$tmp/new.key" --authority "$tmp/stale" 2>"$tmp/out"
+check "which takes only a file of this cluster" test $? -eq 78
+"$kith" key copy - --authority "$tmp/stale" <"$tmp/a/cluster.join" 2>"$tmp/out"
+ask a ticket --authority "$tmp/stale" >"$tmp/printed" 2>"$tmp/out"
+check "and works" grep -qF "$(cat "$tmp/new.key")" "$tmp/printed"
 
 ask a key add --first "$tmp/new.key" --authority "$tmp/test.authority" 2>"$tmp/out"
 check "new hosts get it, too" grep -q "$new is now the sending key of newly admitted hosts" "$tmp/out"

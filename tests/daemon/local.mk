@@ -34,6 +34,7 @@ quick_scripts += \
 
 ci_scripts += \
 	%D%/evidence.sh \
+	%D%/monitoring.py \
 	%D%/children.py \
 	%D%/stopping.py \
 	%D%/succession.py \
@@ -42,6 +43,7 @@ ci_scripts += \
 	%D%/former_names.sh \
 	%D%/authority_state.py \
 	%D%/credentials.py \
+	%D%/rotation.py \
 	%D%/judge.py \
 	%D%/modes.sh \
 	%D%/lost_host.sh \
@@ -82,7 +84,8 @@ slow_scripts += \
 	%D%/widening.py
 
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
+	%D%/long_rotation.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/page_sites.py %D%/recipes.py \
-	%D%/long_renewal.py %D%/shifted.py %D%/shifted_clock.c
+	%D%/long_renewal.py %D%/mock_ssh.py %D%/shifted.py %D%/shifted_clock.c
 EXTRA_DIST += %D%/definition_files.py %D%/forward_lib.py %D%/http_lib.py %D%/disk_client.c
 EXTRA_DIST += %D%/sse/read.go %D%/sse/read.js %D%/sse/read.py

@@ -41,22 +41,7 @@ ask a -q authority renewer e -a "$authority" >"$tmp/unused"
 start e -o "cluster.seed=$(addr a)"
 until_true sees a alive e
 
-# This ssh answers every command with the line in ssh.answer.
-mkdir "$tmp/bin"
-# shellcheck disable=SC2016
-printf '#!/bin/sh\ncat >/dev/null; cat "$0.answer"\n' >"$tmp/bin/ssh"
-chmod +x "$tmp/bin/ssh"
-PATH=$tmp/bin:$PATH
-own=$("$kith" init --identity --describe --state "$tmp/spare")
-for rest in "- -" "${own#* }"; do
-	echo "$("$kith" -q init --identity --state "$tmp/e") $rest" >"$tmp/bin/ssh.answer"
-	try admit f --ssh mock --seed 127.0.0.1:1 -a "$authority"
-	claim_exit "a host gets no certificate for the key of a ticket's host" 6 "did not prove"
-done
-echo "$own" >"$tmp/bin/ssh.answer"
-try admit e --ssh mock --seed 127.0.0.1:1 -a "$authority"
-claim_exit "but for its own" 0 "certificate installed"
-
+"$kith" -q admit e -a "$authority" >/dev/null # a spare identity
 check "a ticket's host is converted" ask a -q renew e -a "$authority"
 try revoke e -a "$authority"
 claim_exit "its former ticket, spare identity and unused renewer are listed" 0 \

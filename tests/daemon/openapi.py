@@ -45,7 +45,7 @@ def a_generated_client_can_send_everything(d):
 def read_everything(d):
     for path in ("version status ready members?all members?limit=1 members/a why/a dns/web.service stats "
                  "changes?from=1 history services?all services?limit=1 pick/web?key=k failover checks "
-                 "authorities fleet").split():
+                 "authorities fleet counts").split():
         d.call("GET", path)
 
 

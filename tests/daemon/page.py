@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The status page in Chromium, without a window: page.py URL PID-OF-ITS-KITHD PID-OF-WEB-3.
+"""The status page in Chromium, without a window: page.py URL PID-OF-ITS-KITHD PID-OF-WEB-3 URL-OF-BIG.
 
 Of the cluster web-1, web-2 and web-3, whose page is web-1's. contrib/check.d/page.sh makes it.
 """
@@ -104,7 +104,27 @@ class Browser:
         shutil.rmtree(self.directory, ignore_errors=True)
 
 
-def tell(url, own_pid, other_pid):
+def visit_big(browser, url):
+    browser.call("Emulation.clearDeviceMetricsOverride")
+    browser.call("Page.navigate", url=url)
+    browser.shows("it counts all instances", "by('summary').innerText.includes('10,501 of 10,502 instances')")
+    browser.shows("the worst service is first", r"/^zoo\s+501 of 502/.test(by('services').innerText)")
+    browser.shows("a cut list says so", "by('found').innerText.includes('1,000 of 1,001 services')")
+    browser.look("document.querySelector('#services summary').click()")
+    browser.shows("an opened service begins with its worst instance",
+                  r"/500 of 502 instances:\s+big \S+:999 critical/.test(by('services').innerText)")
+    browser.look("by('search').focus()")
+    browser.call("Input.insertText", text="s999")
+    browser.shows("the search finds any service", r"/^s999\s+10 of 10\s*$/.test(by('services').innerText)")
+    browser.shows("a change shows its result",
+                  r"/zoo on big \w+: (passing|critical)/.test(by('changes').innerText)")
+    hosts = [{"x": x, "y": 0, "m": {"id": x, "zone": zone}} for x, zone in ((100, "a"), (150, "b"), (330, "c"))]
+    check("no zone's name covers a host", browser.look(
+        f"drawZones({hosts}); [...by('names').children].map(t => new DOMMatrix(t.style.transform))"
+        f".every(at => {hosts}.every(h => Math.hypot(h.x - at.e, h.y - at.f) > 20))"))
+
+
+def tell(url, own_pid, other_pid, big_url):
     browser = Browser(shutil.which("chromium") or shutil.which("chromium-browser"))
     verdict = "document.getElementById('verdict').innerText"
     rows = "document.querySelectorAll('#members tr')"
@@ -122,7 +142,7 @@ def tell(url, own_pid, other_pid):
     browser.shows("the service is listed", "document.getElementById('services').innerText.startsWith('web')")
 
     typed = "document.getElementById('filter').value = '{}'; " \
-        "document.getElementById('filter').dispatchEvent(new Event('input'))"
+        "document.getElementById('filter').dispatchEvent(new Event('input', {{bubbles: true}}))"
     browser.look(typed.format("web-2"))
     browser.shows("a filter leaves those that match", f"{rows}.length === 1")
     browser.look(typed.format("state=nothing"))
@@ -156,11 +176,12 @@ def tell(url, own_pid, other_pid):
     browser.shows("when kithd does not answer it says so", "!document.getElementById('stale').hidden")
     os.kill(own_pid, signal.SIGCONT)
     browser.shows("until it does", "document.getElementById('stale').hidden")
+    visit_big(browser, big_url)
     browser.call("Page.navigate", url="about:blank")
     page_sites.visit_all(browser, check)
     browser.close()
 
 
-tell(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]))
+tell(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4])
 print(f"1..{next(count) - 1}")
 sys.exit(len(failed) > 0)

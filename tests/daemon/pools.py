@@ -210,6 +210,14 @@ def older_member():
     old.kithd = first.kithd
     old.start(first)
     check("an upgrade allows the pool", until(lambda: first.ask("authority", "pool", "web").get("told")))
+    old.stop()
+    old.kithd = os.environ["OLD_KITHD"]
+    old.start(first)
+    web = joined(clock, first, "web-1", first.kith("ticket", "-a", "web.pool").stdout)
+    until(lambda: "member_too_old" in first.problems() and "member_too_old" in web.problems())
+    said = first.kith("status", "--all", code=1).stdout
+    check("the fleet status names a member that went back", "! old: a member is too old" in said, said)
+    check("so does the pool's host", web.ask("why", "old")["verdict"] == "too_old", web.ask("why", "old"))
 
 
 run(pool_life, lost_hosts, heir, full_cluster, lifetimes, cluster_keys,

@@ -56,8 +56,9 @@ with open(f"/proc/{sys.argv[1]}/maps", encoding="utf-8") as maps, \
 print(*(f"{key}={count}" for key, count in sorted(found.items())))
 PYTHON
 	diag "$(cat "$tmp/found")"
-	check "what it signs with lies there once, and nothing else that it read" \
-		grep -qx 'cluster-key=0 cluster-key-text=0 identity=1 identity-text=0' "$tmp/found"
+	# A rotation hands out the cluster key, so the node lists it as configured and as in use.
+	check "only the node holds the secrets, and no text that was read remains" \
+		grep -qx 'cluster-key=2 cluster-key-text=0 identity=1 identity-text=0' "$tmp/found"
 fi
 stop a QUIT
 

@@ -294,6 +294,19 @@ def a_limit_is_named_and_passes(h):
     until(lambda: program("look") == "ok" and ports() == [1])
 
 
+def a_deregistration_over_the_rate_is_repeated(h):
+    program = h.program(1, prefix=("env", "KITH_SOCKET=./kithd-app.sock"))
+
+    def is_refused():
+        """The rate may allow one more change at any moment, so this can take a second attempt."""
+        any(program("register", port) != "ok" for port in range(2, 999))
+        return ports() != [] and "too many changes" in program("deregister")
+
+    until(is_refused)
+    assert ports() != []
+    until(lambda: program("look") == "ok" and ports() == [])
+
+
 def one_user_has_room_for_its_workers(h):
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -311,7 +324,7 @@ TESTS = [
     one_user_has_room_for_its_workers, a_daemon_keeps_its_services, a_daemon_completes_a_registration,
     a_daemon_keeps_the_drain_of_an_operator, so_it_does_while_kithd_is_frozen,
     a_waiting_daemon_inherits_no_drain, a_lookup_restores_a_daemon_in_another_namespace,
-    no_daemon_restores_what_its_parent_freed,
+    no_daemon_restores_what_its_parent_freed, a_deregistration_over_the_rate_is_repeated,
 ]
 
 

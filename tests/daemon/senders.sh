@@ -89,6 +89,14 @@ check "it succeeds a host that has left" accepts sibling late
 ask sibling -q leave
 by_ticket outsider "$authority"
 check "another ticket's host does not" ignores outsider outsider
+ask outsider -q leave
+ask a -q authority vouch site --vouches --name x -a "$authority"
+cp -p app.pool copy.authority
+check "a delegate also delegates to the pool's key" ask a -q authority vouch copy -a site.authority
+by_ticket adopted app.pool
+send adopted adopted
+check "the pool's id still covers its tickets" grep -x adopted issuer.ran
 stop handle
+check "the pool can still be revoked" ask a -q revoke --ticket "$pool" -a "$authority"
 
 done_testing

@@ -16,6 +16,7 @@ import traceback
 from pathlib import Path
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
+MOCK_SSH = Path(__file__).resolve().with_name("mock_ssh.py")
 DAY_S = 86400
 PATIENCE_S = 30
 results = []
@@ -80,6 +81,14 @@ class Host:
 
     def install(self, text, *words):
         return self.kith("join", "-", "--state", self.name, *words, stdin=text)
+
+    def mock_ssh(self, **answers):
+        """Makes mock_ssh.py this host's ssh."""
+        if not Path("ssh").exists():
+            Path("ssh").symlink_to(MOCK_SSH)
+            Path("kith").symlink_to(BUILD / "kith")
+        self.env["PATH"] = f"{os.getcwd()}:{os.environ['PATH']}"
+        Path("answers.json").write_text(json.dumps(answers))
 
     def spawn(self, command, **settings):
         settings = {"NETWORK_LISTEN": self.listen, "DNS_LISTEN": "", "LOG_FORMAT": "text", **settings}

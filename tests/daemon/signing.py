@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: ISC
 """A command that holds an authority's key does not trust kithd's answers, and leaves no core dump."""
 
+import base64
 import json
 import os
 import re
@@ -343,29 +344,45 @@ def taken_by_ticket():
 
 
 def answers_over_ssh():
-    """A script stands in for ssh: it gives a prepared description, and keeps the file that it is sent."""
     first = found(Clock("all"), "a")
-    Path("ssh").write_text('#!/bin/sh\necho "$*" >>calls\n'
-                           'case $* in *--describe*) cat answer ;; *"kith join"*) cat >sent ;; esac\n')
-    os.chmod("ssh", 0o755)
-    first.env["PATH"] = f"{os.getcwd()}:{os.environ['PATH']}"
-    own, other = (first.kith("init", "--identity", "--describe", "--state", s).stdout.split() for s in "bc")
 
-    def admit(name, *answer):
-        Path("answer").write_text(" ".join(answer) + "\n")
-        Path("sent").write_text("")
+    def admit(name, /, **description):
+        first.mock_ssh(describe=description)
+        Path("install.sent").write_text("")
         done = first.kith("admit", name, "--service", "web", "--ssh", "localhost", *ROOT, code=None)
-        return done.stderr, Path("sent").read_text()
+        return done.stderr, Path("install.sent").read_text()
 
-    said, sent = admit("b", other[0], *own[1:])
+    other = base64.b64decode(first.kith("init", "--identity", "--state", "c").stdout)[:32]
+    said, sent = admit("b", key=list(other))
     check("a host gets no certificate for another's key", "did not prove" in said and not sent, said)
-    said, sent = admit("b", *own, "db")
+    said, sent = admit("b", signs=[0] * 32)
+    check("nor with the proof of another admission", "did not prove" in said and not sent, said)
+    said, sent = admit("b", name="db", services="db")
     logged = Path("prod.issued").read_text().splitlines()[-1].split("\t")
     check("only the command decides its name and services", sent and {"b", "web"} <= set(logged), logged)
-    said, sent = admit("c", *own)
-    check("a copied proof renames no host", "identity of b" in said and not sent, said)
+    said, sent = admit("c")
+    check("a host that hides its certificate is not renamed", "identity of b" in said and not sent, said)
     calls = Path("calls").read_text().splitlines()
     check("no call forwards the agent", all(re.match(r"-[Tx]*a[Tx]* ", call) for call in calls), calls)
+
+
+def advice():
+    clock, first = cluster()
+    join(first, clock, "b", *ROOT)
+    os.mkdir(keys := first.name + "-renew")
+    first.kith("renew", "--install", "-", "-a", keys, stdin=first.kith("authority", "renewer", "b").stdout)
+    first.kith("authority", "pool", "web", "--name", "web-*")
+    first.kith("renew", "--install", "web.pool", "-a", keys)
+    first.kith("authority", "vouch", "site")
+    names = {line.split("\t")[-1] for line in first.kith("authority", "list", "-p").stdout.splitlines()}
+    check("the list names each key", names == {"prod.authority", "site.authority", "web.pool", "b"}, names)
+    said = first.kith("authority", "seeds", first.listen, *ROOT).stderr
+    check("new seeds name the files that lack them",
+          "web.pool has" in said and "prod.authority has" not in said)
+    check("draining another host points to --via", "--via" in first.kith("drain", "b", code=1).stderr)
+    check("a revocation advises in JSON too", "Its renewer b" in first.ask("revoke", "b", *ROOT)["advice"])
+    said = first.kith("leave", "--permanent").stderr
+    check("a leaving host names its duties", all(w in said for w in ("seed", "the renewer", "the pool")))
 
 
 def timer():
@@ -415,4 +432,4 @@ def core_dumps():
 
 run(certificates, delivery, skipped_members, ticket_changes, inheritance, inheritance_by_parent,
     outdated_delegation, name_like_an_id, later_name, second_parent, serial_ahead, taken_by_ticket, timer,
-    answers_over_ssh, crontab, core_dumps)
+    answers_over_ssh, advice, crontab, core_dumps)

@@ -83,7 +83,7 @@ copy a
 : >"$tmp/spoiled/epoch"
 sed -i 's/^epoch = .*/epoch = 0/; s/^crc = ./crc = z/' "$tmp/spoiled/epoch.old"
 run $spoiled
-claim_exit "both copies of the epoch damaged" 78 "neither copy of the epoch is usable" \
+claim_exit "both copies of the epoch damaged" 78 "; $tmp/spoiled: neither copy of the epoch is usable" \
 	"create a new identity"
 copy a
 cp "$tmp/b/epoch" "$tmp/spoiled/epoch"

@@ -25,10 +25,11 @@ VERBS = {v["name"]: v for v in json.loads(subprocess.check_output([BUILD / "kith
 # Prose in which "kith" does not begin a command to run.
 MENTIONS = re.compile(
     r"-u kithd|kith (admit or kith )?(admit|ticket) printed|that kith join is|for kith run\."
-    r"|kith why shows the evidence"
+    r"|kith why shows the evidence|upgrade kith on"
     r"|kith (alone|cluster|compared|does|nor|is built|is wrong|or the|stand|that|understands)\b")
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
 ELSEWHERE = {
+    "kith key copy FILE%s": ("tests/daemon/keys.sh", "key copy - --authority"),
     "kith undrain --wait": ("tests/daemon/evidence.sh", "undrain --wait"),
     "kith renew --all": ("tests/daemon/lost_host.sh", "renew --all"),
     "kith renew ID --from-log": ("tests/daemon/widening.py", '["id"], "--from-log"'),
@@ -47,10 +48,17 @@ ELSEWHERE = {
     "kith join --force FILE": ("tests/daemon/pools.py", 'install(short, "--force")'),
     "kith renew HOST --service NAME": ("tests/lab/case_withheld.py", 'renew("--service", "conf"'),
     "kith renew HOST --external": ("tests/lab/case_withheld.py", 'renew("--external")'),
-    **dict.fromkeys(("kith admit NAME%s --ssh root@NAME", "kith init --identity --describe",
-                     "kith join --quiet -", "kith join --quiet --first -", "kith renew --quiet --install -",
-                     "kith members >/dev/null 2>", "kith status >", "kith wait ready --quiet --for $limit"),
+    **dict.fromkeys(("kith admit NAME%s --ssh root@NAME", "kith remote --json --sudo %s%s"),
                     ("tests/lab/case_ssh.py", "kith admit one --ssh root@one --zone a --renewer")),
+    **dict.fromkeys(("kith init --identity --describe", "kith join --quiet -",
+                     "kith renew --quiet --install -", "kith members >/dev/null 2>", "kith status >",
+                     "kith join --quiet --first -", "kith wait ready --quiet --for $limit"),
+                    ("tests/lab/case_ssh.py", "{OLDER} kith admit")),
+    "kith authority seeds ADDR": ("tests/lab/case_ssh.py", "kith authority seeds {lab"),
+    "kith key rotate": ("tests/daemon/rotation.py", '"key", "rotate"'),
+    "kith key rotate --grace 0": ("tests/daemon/rotation.py", '"--grace", "0"'),
+    "kith key rotate --end-grace": ("tests/daemon/rotation.py", '"--end-grace"'),
+    "kith key copy THIS.authority --authority OTHER": ("tests/daemon/rotation.py", '"copy", "prod.auth'),
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),

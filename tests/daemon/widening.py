@@ -140,22 +140,17 @@ def hosts():
 
 
 def over_ssh():
-    """This ssh stores its input, and answers every command with the host's description."""
     c = Cluster()
-    Path("ssh").write_text("#!/bin/sh\ncat >input; cat answer\n")
-    os.chmod("ssh", 0o700)
-    c.first.env["PATH"] = f"{os.getcwd()}:{os.environ['PATH']}"
-    key, _, _, proof = c.kith("init", "--identity", "--describe", "--state", "b").stdout.split()
     former = c.ask("authority", "renewer", "--name", "n*", *LIMITS)
     c.kith("renew", "--install", "-", "-a", "r", stdin=former["renewer_file"])
     before = c.scope(former["id"])
     c.kith("authority", "retire", former["id"])
-    Path("answer").write_text(f"{key} - {former['id']} {proof}\n")
-    admit = (*OFFLINE, "admit", "b", "--ssh", "mock")
+    c.first.mock_ssh(renewer={"id": list(bytes.fromhex(former["id"]))})
+    admit = ("admit", "b", "--ssh", "mock")
     c.kith(*admit, *LIMITS)
     c.widens("an admission that is resumed without its options names the gains", LIFTED, *admit)
     c.kith(*admit, "--renewer")
-    done = c.kith("renew", "--json", "--install", "-", "-a", "r", stdin=Path("input").read_text())
+    done = c.kith("renew", "--json", "--install", "-", "-a", "r", stdin=Path("renewer.sent").read_text())
     check("--renewer keeps the limits of the host's former renewer",
           c.scope(json.loads(done.stdout)["authority"]) == before)
 

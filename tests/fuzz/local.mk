@@ -27,6 +27,10 @@ fuzz_programs += %D%/fuzz_datagram
 tests_fuzz_fuzz_datagram_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_datagram.in
 
+fuzz_programs += %D%/fuzz_keyring
+tests_fuzz_fuzz_keyring_LDADD = $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_keyring.in
+
 fuzz_programs += %D%/fuzz_msg
 tests_fuzz_fuzz_msg_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_msg.in
@@ -156,6 +160,10 @@ EXTRA_DIST += %D%/fuzz_names.in
 fuzz_programs += %D%/fuzz_chain
 tests_fuzz_fuzz_chain_LDADD = $(cli_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_chain.in
+
+fuzz_programs += %D%/fuzz_channels
+tests_fuzz_fuzz_channels_LDADD = $(cli_libs) $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_channels.in
 
 fuzz_programs += %D%/fuzz_issued
 tests_fuzz_fuzz_issued_LDADD = $(cli_libs) $(fuzz_ldadd)

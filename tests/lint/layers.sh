@@ -47,6 +47,7 @@ doors_of() {
 	echo kith/types.h kith/stats.h
 	# The content and the bounds of events and queries.
 	case $1 in wire | core | cli) echo kith/broadcast.h ;; esac
+	case $1 in core) echo kith/rotation.h ;; esac
 	case $1 in
 	wire | files) echo kith/trust.h ;; # what an authority says of another, as a structure
 	seal | core) echo kith/kith.h kith/trust.h ;;
@@ -56,7 +57,8 @@ doors_of() {
 	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h ;;
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
 	# wire/envelope.h: an insider withholds the events of others.
-	sim) echo 'kith/*.h' core/node/share.h core/node/node.h wire/envelope.h ;;
+	# seal/announcement.h: it signs the steps of a key rotation, as the command does.
+	sim) echo 'kith/*.h' core/node/share.h core/node/node.h wire/envelope.h seal/announcement.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
@@ -298,12 +300,13 @@ for program in "$top_builddir/.libs/kith" "$top_builddir/kith" "$top_builddir/.l
 done
 
 # What the simulator knows of a node it reads as an application would, but for insiders and baselines.
+# rotation.c and stored.c read the secret keys of a node, and no public function returns those.
 inside_faults() { # SRC
 	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*"core/node/node[.]h"' "$1/sim" |
-		grep -Ev '/(insider[^/]*|baseline[.]c)$' |
-		sed "s|.*|& includes core/node/node.h, which only sim's insider*.c and baseline.c may|"
+		grep -Ev '/(insider[^/]*|baseline[.]c|rotation[.]c|stored[.]c)$' |
+		sed "s|.*|& includes core/node/node.h, which only insiders, baselines and keys need|"
 }
-silent "sim looks into a node for insiders and baselines only" inside_faults "$top_srcdir/src"
+silent "sim looks into a node for insiders, baselines and keys only" inside_faults "$top_srcdir/src"
 
 # jansson is HTTP's alone, likewise.
 jansson_faults() { # SRC

@@ -2,6 +2,7 @@
 /* The fake node has no events or queries, and refuses to send any, like one that has not started.
  */
 #include <kith/broadcast.h>
+#include <kith/rotation.h>
 
 int kith_node_user_event(struct kith_node *n, kith_us now, const struct kith_content *content,
 			 struct kith_broadcast *sent)
@@ -49,6 +50,15 @@ int kith_node_query_next(const struct kith_node *n, uint64_t after, struct kith_
 	return 0;
 }
 
+size_t kith_node_key_ids(const struct kith_node *n,
+			 uint8_t ids[KITH_CLUSTER_KEYS_MAX][KITH_KEY_ID_LEN])
+{
+	(void)n;
+	for (int i = 0; i < KITH_KEY_ID_LEN; i++)
+		ids[0][i] = 0;
+	return 1;
+}
+
 void kith_node_query_admitted(struct kith_node *n)
 {
 	(void)n;
@@ -59,4 +69,23 @@ int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
 {
 	(void)n, (void)now, (void)index, (void)answer;
 	return KITH_ENOTFOUND;
+}
+
+void kith_node_rotation(const struct kith_node *n, struct kith_key_rotation *r)
+{
+	(void)n;
+	*r = (struct kith_key_rotation){.number = 0};
+}
+
+uint64_t kith_node_rotation_confirmed(const struct kith_node *n, const struct kith_mid *mid)
+{
+	(void)n, (void)mid;
+	return 0;
+}
+
+int kith_node_rotation_announce(struct kith_node *n, kith_us now, struct kith_bytes announcement,
+				const uint8_t key[KITH_KEY_LEN])
+{
+	(void)n, (void)now, (void)announcement, (void)key;
+	return KITH_ESTATE;
 }

@@ -17,6 +17,7 @@ NEEDS_NO_ROW = {
                   "issued completion help version",
     "changes only kithd's memory and history": "release chaos report event query respond",
     "writes only temporary files": "demo handle",
+    "writes through the code of init, join, key and renew": "remote",
 }
 CHANGES_FILES = re.compile(
     r"(__)?(creat|f?open|freopen|mko?stemps?|p?writev?|sendfile|splice|copy_file_range|f?truncate|"

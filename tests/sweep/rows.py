@@ -114,6 +114,16 @@ def start_and_stop(host):
     return (status, text) if status else host.stop()
 
 
+def authority_has_sending_key(host):
+    return host.ask("authorities")["cluster_keys"][0] in listing("key list" + SIGN, "keys", "id")(host)
+
+
+def rotate_but_keep_identity_file(host):
+    before = Path("a/cluster.join").read_text()
+    host.must(ROTATE + " --grace 0")
+    Path("a/cluster.join").write_text(before)
+
+
 def lacks_old_key(host):
     assert "old.key" not in accepted_keys(host), "a dropped key is back"
 
@@ -167,6 +177,7 @@ JOIN_TICKET = "join ./ticket --name a --state a --config etc"
 JOIN_LATER = "join ./later --name a --state a --config etc"
 LATER = [*TICKET, JOIN_TICKET, START, STOP, *NEW_KEY, "key add new.key" + SIGN, "ticket --ttl 20d >later"]
 COPY = [*LATER, write("a/machine", "00000000\n")]
+ROTATE = "key rotate --timeout 2s"
 THIRD_KEY = "key new >third.key"
 ADD_THIRD = "key add third.key --state a"
 WEB = [*FOUNDED, START, "register web:80"]
@@ -183,6 +194,7 @@ LOG = {"log": listing("issued" + SIGN, "issued", "what", "name")}
 KEYS = {"key list": listing("key list --state a", "keys", "id", "sends")}
 SIGNER = {"authority's keys": listing("key list" + SIGN, "keys", "id", "sends"),
           "authority's seeds": lambda host: host.run("--plain --quiet authority seeds" + SIGN)[1]}
+ROTATED = {"the authority has the sending key": authority_has_sending_key}
 MEMBERS = {"members": members}
 
 
@@ -213,12 +225,17 @@ ROWS = [
     Row("key-first-running", [*ONE_KEY, ADD_KEY], USE_KEY, START, KEYS),
     Row("key-drop", TWO_KEYS, DROP_KEY, parts=KEYS),
     Row("key-drop-running", TWO_KEYS, DROP_KEY, START, KEYS),
+    Row("key-rotate", [*FOUNDED, note_old_key], ROTATE + " --grace 0", START, ROTATED, ["admit c"],
+        waits=True, covers="rotate"),
+    Row("key-end-grace", [*FOUNDED, note_old_key, START, ROTATE, STOP], ROTATE + " --end-grace", START,
+        ROTATED, waits=True),
     Row("key-drop-ticket", [*LATER, ADD_KEY, USE_KEY], DROP_KEY, proof=[JOIN_LATER, START, lacks_old_key]),
 
     # Authority files and signing logs
     Row("authority-key-add", [*AUTHORITY, *NEW_KEY], "key add new.key" + SIGN, parts=SIGNER),
     Row("authority-key-drop", [*AUTHORITY, *NEW_KEY, "key add --first new.key" + SIGN],
         "key drop {old-key}" + SIGN, parts=SIGNER),
+    Row("authority-key-copy", TWO_KEYS, "key copy a/cluster.join" + SIGN, parts=SIGNER),
     Row("authority-passphrase", [*AUTHORITY, write("phrase", "a passphrase for the test\n")],
         "key passphrase prod.authority --new phrase --passphrase phrase",
         parts={**status_of("admit c"), **status_of("admit c --passphrase phrase")}),
@@ -285,6 +302,8 @@ ROWS = [
     Row("agent-copy", COPY, lambda host: host.start("later"), kind="agent"),
     Row("agent-follow", LATER, replace_ticket, open_ticket, kind="agent", waits=True),
     Row("agent-open", REVOKED, START, kind="agent", keeps_view=True, survives=[FULL_DISK]),
+    Row("agent-rotated", [*FOUNDED, note_old_key, START, rotate_but_keep_identity_file, STOP], START,
+        kind="agent", keeps_view=True),
     Row("agent-close", REVOKED, STOP, START, kind="agent", keeps_view=True),
     Row("agent-join", LATER, JOIN_LATER, START, kind="agent", waits=True),
     Row("agent-key-drop", TWO_KEYS, DROP_KEY, START, KEYS, kind="agent", waits=True),

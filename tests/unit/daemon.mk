@@ -19,11 +19,13 @@ unit_tests += \
 	%D%/daemon/runtime/test_daemon_clock \
 	%D%/daemon/runtime/test_daemon_log \
 	%D%/daemon/test_daemon_journal \
-	%D%/daemon/test_daemon_network_problems
+	%D%/daemon/test_daemon_network_problems \
+	%D%/daemon/test_daemon_stored
 
 tests_unit_daemon_test_daemon_network_problems_LDADD = libkith_daemon.la libkith_host.la \
 	$(query_ldadd) $(PTHREAD_LIBS)
 tests_unit_daemon_test_daemon_journal_LDADD = libkith_support.la $(daemon_libs) $(CMOCKA_LIBS)
+tests_unit_daemon_test_daemon_stored_LDADD = libkith_support.la $(daemon_libs) $(CMOCKA_LIBS)
 tests_unit_daemon_config_test_daemon_args_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_runtime_test_daemon_clock_LDADD = $(daemon_libs) $(CMOCKA_LIBS)
 tests_unit_daemon_config_test_daemon_conf_LDADD = $(daemon_test_ldadd)

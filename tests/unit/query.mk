@@ -119,6 +119,7 @@ tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)
 tests_unit_query_front_http_test_query_sieve_LDADD = $(churn_ldadd)
 tests_unit_query_front_http_test_query_work_LDADD = $(churn_ldadd)
+tests_unit_query_front_http_test_query_work_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_members
 tests_unit_query_front_http_test_query_http_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_cache_LDADD = $(http_ldadd)
 tests_unit_query_front_http_test_query_http_page_LDADD = $(http_ldadd)

@@ -109,7 +109,8 @@ enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority
 	struct kith_identity id;
 	struct kith_certificate cert;
 	struct kith_cid cid;
-	size_t len = KITH_CERTIFICATE_MAX;
+	uint8_t bytes[KITH_CERTIFICATE_MAX];
+	size_t len = sizeof(bytes);
 	enum kith_exit got = kith_admit_check(c, m);
 	int err;
 
@@ -126,9 +127,7 @@ enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority
 		return got;
 	}
 	if (err == 0)
-		err = kith_cert_sign(&cert, &id, &cid, f->certificate, &len);
-	if (err == 0)
-		kith_vouch_path(authority, id.pk, f);
+		err = kith_cert_sign(&cert, &id, &cid, bytes, &len);
 	kith_wipe(&id, sizeof(id));
 	if (err == KITH_EINVAL)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
@@ -137,15 +136,29 @@ enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority
 	if (err != 0)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "key", NULL,
 				     "the authority's key is invalid; restore its file from a copy");
-	f->certificate_len = len;
+	*not_after = cert.not_after;
+	got = kith_admit_file(c, authority, (struct kith_bytes){bytes, len}, f);
+	return got == KITH_EXIT_YES ? note(c, authority, &cert, m->is_renewal) : got;
+}
+
+enum kith_exit kith_admit_file(struct kith_cli *c, const struct kith_authority_file *authority,
+			       struct kith_bytes certificate, struct kith_idfile *f)
+{
+	uint8_t key[KITH_KEY_LEN];
+	const enum kith_exit got = kith_admit_identity(c, authority->seed, key, NULL);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	*f = (struct kith_idfile){.certificate_len = certificate.len};
+	memcpy(f->certificate, certificate.p, certificate.len);
+	kith_vouch_path(authority, key, f);
 	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
 	memcpy(f->cluster_keys, authority->cluster_keys, sizeof(f->cluster_keys));
 	f->cluster_key_count = authority->cluster_key_count;
 	memcpy(f->seeds, authority->seeds, sizeof(f->seeds));
 	f->seed_count = authority->seed_count;
-	memcpy(f->name, cert.name, sizeof(f->name));
-	*not_after = cert.not_after;
-	return note(c, authority, &cert, m->is_renewal);
+	memcpy(f->name, kith_admit_certificate(f).name, sizeof(f->name));
+	return KITH_EXIT_YES;
 }
 
 struct kith_certificate kith_admit_certificate(const struct kith_idfile *f)
@@ -155,21 +168,4 @@ struct kith_certificate kith_admit_certificate(const struct kith_idfile *f)
 
 	KITH_ASSERT(error == 0);
 	return cert;
-}
-
-enum kith_exit kith_admit_check_issuer(struct kith_cli *c, const struct kith_authority_file *authority,
-				       const char *name, const char *issuer)
-{
-	char text[2 * 16 + 1];
-	struct kith_mid id;
-	const enum kith_exit got = kith_admit_authority_id(c, authority, &id);
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_hex_write(id.b, sizeof(id.b), text);
-	if (*issuer == '\0' || strcmp(issuer, text) == 0)
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_CONFIG, "authority",
-			     "use the file of the authority that admitted the member",
-			     "%s was admitted by authority %s, not by %s", name, issuer, text);
 }

@@ -38,11 +38,10 @@ uint8_t kith_admit_rights(const struct kith_admit *m);
 enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority_file *authority,
 				 const struct kith_admit *m, struct kith_idfile *f,
 				 uint32_t *not_after);
+/* Fills in *f in the same way around an existing, well-formed certificate. */
+enum kith_exit kith_admit_file(struct kith_cli *c, const struct kith_authority_file *authority,
+			       struct kith_bytes certificate, struct kith_idfile *f);
 /* Returns the certificate of a file that kith_admit_member() has filled in. */
 struct kith_certificate kith_admit_certificate(const struct kith_idfile *f);
-/* Whether this authority admitted a member: `issuer` is the id of the one that did, in hex, or "" if it is
- * not known. What another one signs for it counts nowhere. */
-enum kith_exit kith_admit_check_issuer(struct kith_cli *c, const struct kith_authority_file *authority,
-				       const char *name, const char *issuer);
 
 #endif

@@ -8,34 +8,6 @@
 #include <glob.h>
 #include <string.h>
 
-enum kith_exit kith_admit_file_failure(struct kith_cli *c, enum kith_file_result result,
-				       const struct kith_report *r, const char *what,
-				       const char *hint)
-{
-	static const struct {
-		enum kith_exit exit;
-		const char *code;
-	} table[] = {
-		[KITH_FILE_OK] = {KITH_EXIT_BUG, "bug"},
-		[KITH_FILE_ABSENT] = {KITH_EXIT_CONFIG, "no_file"},
-		[KITH_FILE_BAD] = {KITH_EXIT_CONFIG, "bad_file"},
-		[KITH_FILE_EXISTS] = {KITH_EXIT_REFUSED, "exists"},
-		[KITH_FILE_BUSY] = {KITH_EXIT_REFUSED, "busy"},
-		[KITH_FILE_DENIED] = {KITH_EXIT_FORBIDDEN, "denied"},
-		[KITH_FILE_FULL] = {KITH_EXIT_BUG, "disk_full"},
-		[KITH_FILE_OS] = {KITH_EXIT_BUG, "system"},
-	};
-	const char *text = kith_report_text(r);
-	int len = (int)strlen(text);
-
-	while (len > 0 && text[len - 1] == '\n')
-		len--;
-	if (len == 0)
-		return kith_cli_fail(c, table[result].exit, table[result].code, hint,
-				     result == KITH_FILE_ABSENT ? "no such file: %s" : "%s", what);
-	return kith_cli_fail(c, table[result].exit, table[result].code, hint, "%.*s", len, text);
-}
-
 enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, const char *hint,
 					 struct kith_authority_file *f)
 {
@@ -116,6 +88,29 @@ enum kith_exit kith_admit_lock_file(struct kith_cli *c, const char *path,
 	return kith_cli_fail_errno(
 		c, error, "keep the authority file in a writable directory that supports locks",
 		"%s.lock: cannot lock it", path);
+}
+
+void kith_admit_each_file(const char *beside,
+			  void (*visit)(void *ctx, const struct kith_authority_file *f), void *ctx)
+{
+	const char *slash = beside != NULL ? strrchr(beside, '/') : NULL;
+	struct kith_cli unreported = {.quiet = true};
+	glob_t found = {.gl_pathc = 0};
+	struct kith_authority_file f;
+	char pattern[KITH_PATH_MAX];
+
+	for (int i = 0; i < 2; i++) {
+		snprintf(pattern, sizeof(pattern), "%.*s*.%s",
+			 slash != NULL ? (int)(slash + 1 - beside) : 0, slash != NULL ? beside : "",
+			 i == 0 ? "authority" : "pool");
+		(void)glob(pattern, found.gl_pathc > 0 ? GLOB_APPEND : 0, NULL, &found);
+	}
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		if (kith_admit_read_authority(&unreported, found.gl_pathv[i], NULL, &f) ==
+		    KITH_EXIT_YES)
+			visit(ctx, &f);
+	kith_authority_wipe(&f);
+	globfree(&found);
 }
 
 bool kith_admit_is_default(const char *path)

@@ -3,6 +3,7 @@
 #ifndef KITH_CLI_AUTHORITY_FILE_H
 #define KITH_CLI_AUTHORITY_FILE_H
 
+#include "cli/admission/file_failure.h"
 #include "cli/common/args.h"
 #include "files/authority.h"
 
@@ -17,12 +18,12 @@ enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, c
 					 struct kith_authority_file *f);
 /* Returns true if a command in this directory finds that file without --authority. */
 bool kith_admit_is_default(const char *path);
+/* Calls `visit` with each readable *.authority and *.pool in the directory of `beside`, or in the
+ * current one if that is NULL. It asks for no passphrase. */
+void kith_admit_each_file(const char *beside,
+			  void (*visit)(void *ctx, const struct kith_authority_file *f), void *ctx);
 /* Locks an authority file for a change, waiting for any other command that changes it. */
 enum kith_exit kith_admit_lock_file(struct kith_cli *c, const char *path,
 				    struct kith_authority_lock *lock);
-/* Records a failure of the files room: `r` has the sentences. */
-enum kith_exit kith_admit_file_failure(struct kith_cli *c, enum kith_file_result result,
-				       const struct kith_report *r, const char *what,
-				       const char *hint);
 
 #endif

@@ -204,8 +204,7 @@ static void add_anchor(struct kith_chain *chain, const uint8_t key[KITH_KEY_LEN]
 	kith_authority_id(d->id.b, key);
 }
 
-/* Adds a delegation that a known key has signed, unless the chain has one between the same two. */
-static void add_verified(struct kith_chain *chain, const struct kith_vouching_line *line)
+void kith_chain_add(struct kith_chain *chain, const struct kith_vouching_line *line)
 {
 	struct kith_record_head h;
 	struct kith_vouching scope;
@@ -235,7 +234,7 @@ static void add_listed(struct kith_chain *chain, struct kith_reply *r)
 		struct kith_vouching_line line = {.len = strlen(hex) / 2};
 
 		if (line.len <= sizeof(line.bytes) && kith_hex_read(hex, line.bytes, line.len) == 0)
-			add_verified(chain, &line);
+			kith_chain_add(chain, &line);
 	}
 }
 
@@ -335,7 +334,7 @@ enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_f
 	/* kithd's version of a delegation comes first, since the file's may be outdated. */
 	add_listed(chain, r);
 	for (unsigned i = 0; i < file->vouching_count; i++) {
-		add_verified(chain, &file->vouchings[i]);
+		kith_chain_add(chain, &file->vouchings[i]);
 		add_listed(chain, r);
 	}
 	for (size_t i = 0; i < chain->count; i++)

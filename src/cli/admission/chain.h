@@ -46,6 +46,8 @@ static inline bool kith_same_id(const struct kith_mid *a, const struct kith_mid 
 /* Reads an answer to kith.authorities, which may be empty, and drops what does not verify. */
 enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_file *file,
 			       struct kith_reply *r, struct kith_chain *chain);
+/* Adds a delegation that a known key has signed, unless the chain has one between the same two. */
+void kith_chain_add(struct kith_chain *chain, const struct kith_vouching_line *line);
 /* Retires the authorities that the signing log has retired or revoked, in case kithd conceals that.
  * `except` may be NULL. Also marks the outdated delegations of the file's authority. */
 void kith_chain_apply_log(struct kith_chain *chain, const struct kith_signed *log,

@@ -49,16 +49,12 @@ static enum kith_exit begin(struct kith_install *in, struct kith_cli *c)
 				   "cannot use the state directory %s", in->state_dir);
 }
 
-enum kith_exit kith_install_open(struct kith_install *in, struct kith_cli *c, const char *state,
-				 const char *config)
+static enum kith_exit lock(struct kith_install *in, struct kith_cli *c)
 {
 	struct kith_report report = {.text = NULL};
 	enum kith_file_result result;
-	enum kith_exit got;
+	enum kith_exit got = begin(in, c);
 
-	got = kith_install_find(in, c, state, config);
-	if (got == KITH_EXIT_YES)
-		got = begin(in, c);
 	if (got != KITH_EXIT_YES)
 		return got;
 	result = kith_state_open(&in->state, in->state_dir, &report);
@@ -73,6 +69,14 @@ enum kith_exit kith_install_open(struct kith_install *in, struct kith_cli *c, co
 	return got;
 }
 
+enum kith_exit kith_install_open(struct kith_install *in, struct kith_cli *c, const char *state,
+				 const char *config)
+{
+	const enum kith_exit got = kith_install_find(in, c, state, config);
+
+	return got == KITH_EXIT_YES ? lock(in, c) : got;
+}
+
 void kith_install_close(struct kith_install *in)
 {
 	if (in->is_open)
@@ -80,8 +84,8 @@ void kith_install_close(struct kith_install *in)
 	in->is_open = false;
 }
 
-enum kith_exit kith_install_identity(struct kith_install *in, struct kith_cli *c,
-				     uint8_t seed[KITH_KEY_LEN], bool *found)
+static enum kith_exit read_identity(struct kith_install *in, struct kith_cli *c,
+				    uint8_t seed[KITH_KEY_LEN], bool *found)
 {
 	struct kith_report report = {.text = NULL};
 	enum kith_exit got = KITH_EXIT_YES;
@@ -122,16 +126,34 @@ static enum kith_exit finish(struct kith_install *in, struct kith_cli *c,
 	return got;
 }
 
-enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cli *c,
-					 const uint8_t seed[KITH_KEY_LEN],
-					 const struct kith_mid *mid)
+/* A running kithd has the lock, and an identity: that is only read. */
+enum kith_exit kith_install_own_identity(struct kith_install *in, struct kith_cli *c,
+					 uint8_t seed[KITH_KEY_LEN], uint8_t public_key[KITH_KEY_LEN])
 {
 	struct kith_report report = {.text = NULL};
-	enum kith_exit got = begin(in, c);
+	struct kith_mid mid;
+	bool found;
+	enum kith_exit got = read_identity(in, c, seed, &found);
+
+	if (got == KITH_EXIT_YES && !found && !in->is_open && (got = lock(in, c)) == KITH_EXIT_YES)
+		got = read_identity(in, c, seed, &found);
+	if (got == KITH_EXIT_YES && !found)
+		got = kith_admit_key(c, seed);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_identity(c, seed, public_key, &mid);
+	if (got != KITH_EXIT_YES || found || (got = begin(in, c)) != KITH_EXIT_YES)
+		return got;
+	return finish(in, c, kith_state_identity_write(&in->state, seed, &mid, &report), &report);
+}
+
+enum kith_exit kith_install_read(struct kith_install *in, struct kith_cli *c, struct kith_enrolment *e)
+{
+	struct kith_report report = {0};
+	const enum kith_exit got = begin(in, c);
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	return finish(in, c, kith_state_identity_write(&in->state, seed, mid, &report), &report);
+	return finish(in, c, kith_enrol_open(e, &in->state, c->timeout_ms, &report), &report);
 }
 
 static enum kith_exit write_config(struct kith_install *in, struct kith_cli *c, const struct kith_idfile *f)

@@ -27,13 +27,11 @@ enum kith_exit kith_install_find(struct kith_install *in, struct kith_cli *c, co
 enum kith_exit kith_install_open(struct kith_install *in, struct kith_cli *c, const char *state,
 				 const char *config);
 void kith_install_close(struct kith_install *in);
-/* The identity that is there. *found is false when there is none. */
-enum kith_exit kith_install_identity(struct kith_install *in, struct kith_cli *c,
-				     uint8_t seed[KITH_KEY_LEN], bool *found);
-/* Stores a new identity seed. */
-enum kith_exit kith_install_new_identity(struct kith_install *in, struct kith_cli *c,
-					 const uint8_t seed[KITH_KEY_LEN],
-					 const struct kith_mid *mid);
+/* Reads the host's identity, or else locks the directory and creates one. */
+enum kith_exit kith_install_own_identity(struct kith_install *in, struct kith_cli *c,
+					 uint8_t seed[KITH_KEY_LEN], uint8_t public_key[KITH_KEY_LEN]);
+/* Locks and reads the host's credentials. The caller sets up and closes *e; see host/enrol.h. */
+enum kith_exit kith_install_read(struct kith_install *in, struct kith_cli *c, struct kith_enrolment *e);
 /* Offers a file to the host, and writes kith.conf if there is none. Success means that the result is
  * stored, and used by the member if that runs. The caller sets up and closes *e; see host/enrol.h. */
 enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,

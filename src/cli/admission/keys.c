@@ -105,3 +105,21 @@ enum kith_exit kith_admit_authority_id(struct kith_cli *c,
 	}
 	return got;
 }
+
+enum kith_exit kith_admit_check_issuer(struct kith_cli *c,
+				       const struct kith_authority_file *authority,
+				       const char *name, const char *issuer)
+{
+	char text[2 * 16 + 1];
+	struct kith_mid id;
+	const enum kith_exit got = kith_admit_authority_id(c, authority, &id);
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	kith_hex_write(id.b, sizeof(id.b), text);
+	if (*issuer == '\0' || strcmp(issuer, text) == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "authority",
+			     "use the file of the authority that admitted the member",
+			     "%s was admitted by authority %s, not by %s", name, issuer, text);
+}

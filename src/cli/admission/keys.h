@@ -25,5 +25,10 @@ enum kith_exit kith_admit_unlock(struct kith_cli *c, const struct kith_authority
 enum kith_exit kith_admit_authority_id(struct kith_cli *c,
 				       const struct kith_authority_file *authority,
 				       struct kith_mid *id);
+/* Fails unless `issuer`, the id in hex of the authority that admitted the member, is this
+ * authority's or empty. */
+enum kith_exit kith_admit_check_issuer(struct kith_cli *c,
+				       const struct kith_authority_file *authority,
+				       const char *name, const char *issuer);
 
 #endif

@@ -291,7 +291,7 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_impact *x, const str
 	}
 	kith_cli_say(
 		c, "It keeps the cluster key, so it can still read the identities in handshakes:");
-	kith_cli_say(c, "  kith key new; see REPLACING THE CLUSTER KEY in kith-admission(7)");
+	kith_cli_say(c, "  kith key rotate");
 	kith_cli_say(c, "If other hosts share its HTTP token or RPC key:");
 	kith_cli_say(c, "  replace those files on each host, then: kith reload");
 }

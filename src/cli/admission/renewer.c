@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/renewer.h"
 
-#include "base/cur.h"
-#include "base/lifetime.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/delivery.h"
-#include "cli/admission/former.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/vouch.h"
-#include "cli/common/answer.h"
 #include "cli/host/place.h"
 
 #include <dirent.h>
@@ -19,146 +15,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
-
-enum { LIFETIME_MIN_S = 86400, POOL_LIFETIME_S = 370 * 86400 };
 
 static const char timer_directory[] = "/var/lib/kith-renew";
 static const char renewer_name[] = "renewer.authority", pool_suffix[] = ".pool";
 static const char setup_hint[] = "on the host with the authority file: kith authority renewer "
 				 ">FILE; then here: kith renew --install FILE";
-
-/* --- dates ----------------------------------------------------------------------------------- */
-
-static int64_t due_s(const struct kith_certificate *cert, int64_t now_s)
-{
-	return (int64_t)cert->not_after - kith_lifetime_s(cert->serial, cert->not_after, now_s) / 3;
-}
-
-bool kith_renewer_is_due(const struct kith_certificate *cert, int64_t now_s)
-{
-	return now_s >= due_s(cert, now_s);
-}
-
-/*
- * The new lifetime starts at the serial:
- * - That is the moment at which the renewal fell due. Any certificate that an operator has signed
- *   since then wins, so a renewer cannot restore a right that was just removed.
- * - It is earlier if the delegation ends first, so that the next renewer reads the full lifetime.
- * - Up to a minute by the renewer's id keeps the serials of two renewers apart.
- */
-void kith_renewer_set_dates(const struct kith_certificate *old, const struct kith_mid *renewer,
-			    uint32_t until, struct kith_admit *m)
-{
-	const int64_t now_s = time(NULL),
-		      old_life_s = kith_lifetime_s(old->serial, old->not_after, now_s);
-	const int64_t life_s = old_life_s > LIFETIME_MIN_S ? old_life_s : LIFETIME_MIN_S;
-	const uint16_t offset_ms = kith_get_u16(renewer->b);
-	const int64_t full_s = due_s(old, now_s) - (offset_ms + 999) / 1000 + life_s;
-	const int64_t end_s = full_s < until ? full_s : until;
-	const uint64_t serial = (uint64_t)(end_s - life_s) * 1000 + offset_ms % 1000;
-
-	m->serial = serial > old->serial ? serial : old->serial + 1 + offset_ms;
-	m->not_after = (uint32_t)end_s;
-}
-
-/* The dates follow from the old certificate, so all holders of the pool's key sign the same bytes.
- * The host chose that serial itself, and must gain no time by it. */
-bool kith_renewer_first_dates(const struct kith_certificate *old, const struct kith_vouching *pool,
-			      struct kith_admit *m)
-{
-	const int64_t life_s = pool->hours > 0 ? pool->hours * INT64_C(3600) : POOL_LIFETIME_S;
-	const int64_t now_s = time(NULL), due_at_s = old->not_after - life_s / 3;
-	int64_t start_s;
-
-	m->serial = (int64_t)(old->serial / 1000) < due_at_s ? (uint64_t)due_at_s * 1000
-							     : old->serial + 1;
-	start_s = (int64_t)(m->serial / 1000) < now_s ? (int64_t)(m->serial / 1000) : now_s;
-	m->not_after = (uint32_t)(start_s + life_s < pool->until ? start_s + life_s : pool->until);
-	return now_s >= due_at_s;
-}
-
-/* --- creating -------------------------------------------------------------------------------- */
-
-static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file *f,
-			    const struct kith_vouching *scope, kith_limit_set widened)
-{
-	char text[KITH_IDFILE_TEXT_MAX], id_text[KITH_ID_TEXT], date[KITH_DATE_TEXT];
-	enum kith_exit got = KITH_EXIT_YES;
-	struct kith_answer an;
-	uint8_t id[16];
-
-	(void)kith_authority_print(f, text);
-	kith_authority_id(id, scope->key);
-	kith_hex_write(id, sizeof(id), id_text);
-	kith_admit_protect_output();
-	if (c->json) {
-		kith_answer_init(&an, true);
-		kith_answer_text(&an, "id", id_text);
-		kith_answer_time(&an, "until", scope->until);
-		kith_limits_write(widened, &an);
-		kith_answer_text(&an, "renewer_file", text);
-		got = kith_answer_print(&an, c);
-	} else {
-		fputs(text, c->out);
-	}
-	kith_wipe(text, sizeof(text));
-	kith_cli_say(c, "renewer %s may extend certificates until %s", id_text,
-		     kith_admit_date(scope->until, date));
-	kith_limits_print(c, scope);
-	kith_cli_say(c, "Keep the file secret: it can sign certificates. On a member: kith renew "
-			"--install FILE");
-	return got;
-}
-
-/* The file gets no cluster key, so it needs no update when that key is replaced. */
-enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
-				 struct kith_new_renewer *r, struct kith_authority_file *f)
-{
-	struct kith_vouching *scope = &r->scope, former;
-	struct kith_idfile path;
-	enum kith_exit got;
-
-	memset(f, 0, sizeof(*f));
-	got = kith_admit_key(c, f->seed);
-	scope->flags = 0;
-	if ((scope->rights & KITH_RIGHT_SERVICE) != 0)
-		scope->rights |= kith_vouch_own_scope(parent).rights & KITH_RIGHT_EXTERNAL;
-	former = *scope;
-	if (got == KITH_EXIT_YES)
-		got = kith_former_renewer(c, parent, r->name, r->replaces, &former);
-	kith_former_keep(c, r->options, "the renewer", &former, scope);
-	if (got == KITH_EXIT_YES)
-		got = kith_admit_identity(c, f->seed, scope->key, NULL);
-	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, parent, scope, NULL, r->name, &path);
-	if (got == KITH_EXIT_YES) {
-		r->widened = kith_limits_warn(c, "the renewer", kith_limits_of_scope(&former),
-					      kith_limits_of_scope(scope));
-		memcpy(f->cluster, path.cluster, sizeof(f->cluster));
-		memcpy(f->anchors, path.authorities, sizeof(f->anchors));
-		f->anchor_count = path.authority_count;
-		memcpy(f->vouchings, path.vouchings, sizeof(f->vouchings));
-		f->vouching_count = path.vouching_count;
-	}
-	kith_idfile_wipe(&path);
-	return got;
-}
-
-enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
-				   struct kith_new_renewer *r)
-{
-	struct kith_authority_file f;
-	enum kith_exit got = kith_renewer_sign(c, parent, r, &f);
-
-	if (got == KITH_EXIT_YES)
-		got = print(c, &f, &r->scope, r->widened);
-	kith_authority_wipe(&f);
-	return got;
-}
-
-/* --- opening --------------------------------------------------------------------------------- */
 
 /* Another delegate may have signed a delegation for the same key, so the id alone proves nothing.
  */
@@ -413,7 +275,7 @@ bool kith_renewer_directory(const struct kith_cli *c, char path[KITH_PATH_MAX])
 	return default_directory(&unreported, false, path) == KITH_EXIT_YES;
 }
 
-bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id)
+bool kith_renewer_installed(const struct kith_cli *c, bool introduces, struct kith_mid *id)
 {
 	char directory[KITH_PATH_MAX], path[KITH_PATH_MAX];
 	struct kith_cli unreported = *c;
@@ -424,6 +286,8 @@ bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id)
 		kith_admit_read_authority(&unreported, path, NULL, &f) == KITH_EXIT_YES &&
 		kith_admit_authority_id(&unreported, &f, id) == KITH_EXIT_YES;
 
+	if (is_there && introduces)
+		(void)introduce(&unreported, &f, false);
 	kith_authority_wipe(&f);
 	return is_there;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/seeds.h"
 
+#include "base/shell.h"
 #include "cli/admission/admit_io.h"
 #include "cli/common/answer.h"
 
@@ -56,6 +57,25 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 	return KITH_EXIT_YES;
 }
 
+struct change {
+	struct kith_cli *c;
+	const struct kith_authority_file *f;
+};
+
+/* A pool or a delegate may have seeds of its own on purpose, so its file is only named. */
+static void name_outdated(void *ctx, const struct kith_authority_file *other)
+{
+	const struct change *x = ctx;
+	bool is_same = other->seed_count == x->f->seed_count;
+	char word[KITH_SHELL_WORD_MAX];
+
+	for (unsigned i = 0; is_same && i < other->seed_count; i++)
+		is_same = strcmp(other->seeds[i], x->f->seeds[i]) == 0;
+	if (!is_same && other->seed_count > 0 && strcmp(other->cluster, x->f->cluster) == 0)
+		kith_cli_say(x->c, "%s has other seeds. To change them, repeat this command with%s",
+			     other->path, kith_shell_word(" --authority ", other->path, word));
+}
+
 enum kith_exit kith_seeds_run(struct kith_cli *c, const struct kith_args *a)
 {
 	const bool is_change = a->operand_count > 1;
@@ -66,6 +86,8 @@ enum kith_exit kith_seeds_run(struct kith_cli *c, const struct kith_args *a)
 		got = replace(c, a, &f);
 	if (got == KITH_EXIT_YES)
 		got = print(c, &f, is_change);
+	if (got == KITH_EXIT_YES && is_change)
+		kith_admit_each_file(f.path, name_outdated, &(struct change){c, &f});
 	kith_authority_wipe(&f);
 	return got;
 }

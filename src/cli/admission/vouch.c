@@ -257,28 +257,39 @@ void kith_vouch_path(const struct kith_authority_file *authority, const uint8_t 
 	memcpy(f->vouchings, authority->vouchings, sizeof(f->vouchings));
 }
 
-enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN])
+bool kith_vouch_is_retired(const struct kith_cli *c, const struct kith_mid *id)
 {
-	const bool is_json = c->json;
-	bool is_retired = false;
+	struct kith_cli unreported = *c; /* there need not be a kithd here */
 	char text[2 * 16 + 1];
 	struct kith_reply r;
-	uint8_t id[16];
+	bool is_retired;
 
-	kith_authority_id(id, key);
-	kith_hex_write(id, sizeof(id), text);
+	kith_hex_write(id->b, sizeof(id->b), text);
 	kith_reply_init(&r);
-	c->json = false; /* there need not be a kithd here */
-	if (kith_vouch_ask(c, NULL, &r) == KITH_EXIT_YES)
-		is_retired = kith_reply_bool(kith_vouch_find(&r, text), "retired", false);
-	c->json = is_json;
-	memset(&c->failure, 0, sizeof(c->failure));
+	unreported.json = false;
+	is_retired = kith_vouch_ask(&unreported, NULL, &r) == KITH_EXIT_YES &&
+		     kith_reply_bool(kith_vouch_find(&r, text), "retired", false);
 	kith_reply_fini(&r);
-	if (!is_retired)
-		return KITH_EXIT_YES;
+	return is_retired;
+}
+
+enum kith_exit kith_vouch_refuse_retired(struct kith_cli *c, const struct kith_mid *id)
+{
+	char text[2 * 16 + 1];
+
+	kith_hex_write(id->b, sizeof(id->b), text);
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
-			     "create one under a new name: kith authority vouch NAME; see also kith authority list",
+			     "use the file of its heir, which kith authority list names, or create one\n"
+			     "under a new name: kith authority vouch NAME",
 			     "authority %s is retired permanently", text);
+}
+
+enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN])
+{
+	struct kith_mid id;
+
+	kith_authority_id(id.b, key);
+	return kith_vouch_is_retired(c, &id) ? kith_vouch_refuse_retired(c, &id) : KITH_EXIT_YES;
 }
 
 enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,

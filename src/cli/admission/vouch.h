@@ -28,6 +28,9 @@ bool kith_vouch_is_pool_file(const struct kith_authority_file *authority);
 bool kith_vouch_is_of_ticket(const struct kith_idfile *f);
 /* The flag by which `v` says more than one with the scope `own` may; NULL: by none. */
 const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith_vouching *v);
+/* Returns false if no kithd answers. */
+bool kith_vouch_is_retired(const struct kith_cli *c, const struct kith_mid *id);
+enum kith_exit kith_vouch_refuse_retired(struct kith_cli *c, const struct kith_mid *id);
 /* REFUSED: the kithd here, if there is one, knows that the authority with that key is retired. */
 enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN]);
 /* REFUSED: `former` (may be NULL) is this authority's delegation to the same key, and lasts longer. */

@@ -44,7 +44,7 @@ struct kith_cli {
 	const char *program;   /* argv[0], to find kithd beside it; borrowed */
 	const char *socket;    /* path of kithd's socket; borrowed, or socket_buf */
 	char socket_buf[256];
-	const char *via;       /* ssh login of the host behind `socket`; borrowed; or NULL */
+	struct kith_ssh *via;  /* the session through which calls reach kithd; borrowed; or NULL */
 	const char *passphrase; /* file with that of the authority, "-": standard input; or NULL */
 	const char *idempotency_key; /* borrowed; or NULL */
 	bool is_change;        /* the verb changes something, so a failed request has an outcome */

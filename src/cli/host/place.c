@@ -123,20 +123,27 @@ static bool search_path(char out[KITH_PLACE_MAX])
 	return false;
 }
 
+const char *kith_place_self(const struct kith_cli *c, char out[KITH_PLACE_MAX])
+{
+	const ssize_t len = readlink("/proc/self/exe", out, KITH_PLACE_MAX - 1);
+
+	if (len > 0)
+		out[len] = '\0';
+	else
+		snprintf(out, KITH_PLACE_MAX, "%s", c->program);
+	return out;
+}
+
 bool kith_place_kithd(const struct kith_cli *c, char out[KITH_PLACE_MAX])
 {
 	static const char *const beside[] = {"/kithd", "/../sbin/kithd"};
 	const char *given = getenv("KITHD");
 	char self[KITH_PLACE_MAX];
-	ssize_t len;
 	char *slash;
 
 	if (given != NULL && *given != '\0')
 		return join(out, KITH_PLACE_MAX, given, "");
-	len = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	if (len > 0)
-		self[len] = '\0';
-	else if (strchr(c->program, '/') == NULL || !join(self, sizeof(self), c->program, ""))
+	if (strchr(kith_place_self(c, self), '/') == NULL)
 		return search_path(out);
 	slash = strrchr(self, '/');
 	*slash = '\0';

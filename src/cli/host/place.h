@@ -23,6 +23,8 @@ KITH_MUST_USE bool kith_place_state_of(const char *socket, char out[KITH_PLACE_M
 const char *kith_place_system_socket(void);
 /* Whether the path is the packaged system's: then the next step is systemctl's. */
 bool kith_place_is_system(const char *state);
+/* Returns `out` with the path of this program, or else the name that started it. */
+const char *kith_place_self(const struct kith_cli *c, char out[KITH_PLACE_MAX]);
 /* kithd: KITHD in the environment, beside this program, in the build tree, in ../sbin, or in PATH. */
 KITH_MUST_USE bool kith_place_kithd(const struct kith_cli *c, char out[KITH_PLACE_MAX]);
 /* The host's name up to the first dot, in lower case, as far as a member's name may be so; "" if

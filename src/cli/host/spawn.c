@@ -41,6 +41,24 @@ static void nap(long ms)
 	nanosleep(&pause, NULL);
 }
 
+int kith_spawn_wait(const char *const *argv, int input)
+{
+	char *const *words;
+	pid_t child;
+	int status;
+
+	memcpy(&words, &argv, sizeof(words)); /* execvp() changes no word */
+	signal(SIGCHLD, SIG_DFL);
+	child = fork();
+	if (child == 0 && dup2(input, STDIN_FILENO) >= 0)
+		execvp(*words, words);
+	if (child <= 0)
+		fprintf(stderr, "kith: cannot run %s: %s\n", *argv, strerror(errno));
+	if (child == 0)
+		_exit(NOT_STARTED);
+	return child > 0 && waitpid(child, &status, 0) == child ? exit_of(status) : NOT_STARTED;
+}
+
 bool kith_spawn_ended(pid_t *pid, int wait_ms)
 {
 	int64_t deadline = kith_now_ms() + wait_ms;

@@ -22,6 +22,9 @@ struct kith_spawned {
 enum kith_exit kith_spawn_run(struct kith_cli *c, char *const *argv, struct kith_spawned *s);
 void kith_spawned_fini(struct kith_spawned *s);
 
+/* Runs a program from PATH with this input and kith's outputs. Returns its status, as a shell does. */
+int kith_spawn_wait(const char *const *argv, int input);
+
 /* Starts argv[0] with both outputs appended to the file `log`, in a process group of its own, so
  * that a Ctrl-C for kith is not one for it; if kith dies, it is killed (on Linux). */
 enum kith_exit kith_spawn_start(struct kith_cli *c, char *const *argv, const char *log,

@@ -2,110 +2,174 @@
 #include "cli/host/ssh.h"
 
 #include "base/shell.h"
+#include "cli/host/channels.h"
+#include "cli/host/keeper.h"
+#include "cli/host/place.h"
+#include "cli/host/signals.h"
 #include "cli/host/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SSH_FAILED = 255, POLL_MS = 10, ARGUMENTS_MAX = 16 };
+enum { SSH_FAILED = 255, POLL_MS = 10, EXIT_WAIT_MS = 500, WORDS_MAX = 12, SETTINGS_MAX = 32768 };
+/* A session can start late, because pam_systemd waits up to 25 seconds for logind. */
+enum { GREETING_WAIT_MS = 30000 };
 
-enum kith_exit kith_ssh_check(struct kith_cli *c, const char *flag, const char *login)
+/* --- running ssh --- */
+
+/* A ProxyCommand passes the host's name to a shell, and to another ssh. */
+static bool is_destination(const char *login)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				      "0123456789._-@:/[]";
+				      "0123456789._-@:/[]%+";
+	const char *scope = strchr(login, '%'); /* of an IPv6 address */
 
-	/* A ProxyCommand passes the host's name to a shell, and to another ssh. */
-	if (*login != '\0' && *login != '-' && strstr(login, "@-") == NULL &&
-	    strstr(login, "/-") == NULL && login[strspn(login, allowed)] == '\0')
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-			     "use HOST, USER@HOST or ssh://USER@HOST:PORT",
-			     "%s: '%s' is not a destination for ssh", flag, login);
+	return *login != '\0' && *login != '-' && strstr(login, "@-") == NULL &&
+	       strstr(login, "/-") == NULL && login[strspn(login, allowed)] == '\0' &&
+	       (scope == NULL || memchr(login, ':', (size_t)(scope - login)) != NULL);
 }
 
-static enum kith_exit failed(struct kith_cli *c, const char *login)
+/* Starts ssh, and returns the socket that is its input and output, or -1. */
+static int start(struct kith_ssh *s, const char *const *words, bool hides_errors)
 {
-	return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "ssh",
-			     "check that ssh can log in there, then repeat this command",
-			     "the ssh connection to %s failed", login);
-}
+	const char *argv[KITH_SSH_OPTIONS_MAX + WORDS_MAX] = {"ssh", "-Tax"}, **next = argv + 2;
+	int pair[2];
 
-/* Starts ssh with `fd` as its input and output. Returns its pid, or -1. */
-static pid_t start(const struct kith_cli *c, const char *const *words, int fd)
-{
-	char name[] = "ssh", plain[] = "-Tax", alive[] = "-oServerAliveInterval=15", timeout[48];
-	char *argv[ARGUMENTS_MAX] = {name, plain, alive, timeout};
-	const pid_t parent = getpid();
-	pid_t child;
-
-	snprintf(timeout, sizeof(timeout), "-oConnectTimeout=%lld",
-		 (long long)(c->timeout_ms + 999) / 1000);
-	for (size_t i = 0; words[i] != NULL; i++)
-		memcpy(&argv[4 + i], &words[i], sizeof(*argv)); /* execvp() changes no word */
+	for (size_t i = 0; s->options[i] != NULL; i++)
+		*next++ = s->options[i];
+	while (*words != NULL)
+		*next++ = *words++;
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
+		return -1;
 	signal(SIGCHLD, SIG_DFL);
-	child = fork();
-	if (child != 0)
-		return child;
+	s->pid = kith_fork_bound();
+	if (s->pid != 0) {
+		close(pair[1]);
+		return pair[0];
+	}
 	signal(SIGTERM, SIG_DFL);
-	if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent &&
-	    dup2(fd, STDIN_FILENO) >= 0 && dup2(fd, STDOUT_FILENO) >= 0)
-		execvp(name, argv);
+	if (dup2(pair[1], STDIN_FILENO) >= 0 && dup2(pair[1], STDOUT_FILENO) >= 0 &&
+	    (!hides_errors || dup2(pair[1], STDERR_FILENO) >= 0))
+		execvp(*argv, (char *const *)(void *)argv);
 	perror("kith: cannot run ssh");
 	_exit(SSH_FAILED);
 }
 
-static void read_last_line(int fd, char line[KITH_SSH_LINE_MAX])
+static void end(pid_t *pid)
 {
-	size_t len = 0;
-	char byte;
+	if (!kith_spawn_ended(pid, 0) && kill(*pid, SIGTERM) == 0 &&
+	    !kith_spawn_ended(pid, EXIT_WAIT_MS))
+		kill(*pid, SIGKILL);
+}
 
-	*line = '\0';
-	while (read(fd, &byte, 1) == 1) {
-		if (byte == '\n') {
-			len = 0;
-		} else if (len < KITH_SSH_LINE_MAX - 1) {
-			line[len++] = byte;
-			line[len] = '\0';
-		}
+/* Returns 0 at the end of the input, and at the deadline. */
+static size_t read_until(int fd, void *p, size_t size, int64_t deadline_ms)
+{
+	while (kith_now_ms() < deadline_ms) {
+		const ssize_t len = recv(fd, p, size, MSG_DONTWAIT);
+
+		if (len >= 0 || errno != EAGAIN)
+			return len > 0 ? (size_t)len : 0;
+		kith_poll_until(&(struct pollfd){fd, POLLIN, 0}, 1, deadline_ms);
 	}
+	return 0;
 }
 
-enum kith_exit kith_ssh_run(struct kith_cli *c, const char *login, const struct kith_ssh_step *step,
-			    const char *input, char line[KITH_SSH_LINE_MAX])
+static void add_output(struct kith_ssh *s, char byte)
 {
-	static const char as_root[] =
-		"sh -c 'test $(id -u) = 0 || exec sudo -n sh -c \"$0\"; eval \"$0\"' ";
-	char command[KITH_SHELL_WORD_MAX];
-	const char *const words[] = {"--", login, kith_shell_word(as_root, step->script, command),
-				     NULL};
-	int pair[2], status = 0;
-	pid_t child;
+	size_t len = strlen(s->output);
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
-		return kith_cli_fail_errno(c, errno, NULL, "cannot start ssh");
-	child = start(c, words, pair[1]);
-	close(pair[1]);
-	/* If ssh does not take the input, its exit status shows that. */
-	(void)send(pair[0], input, strlen(input), MSG_NOSIGNAL);
-	shutdown(pair[0], SHUT_WR);
-	read_last_line(pair[0], line);
-	close(pair[0]);
-	if (child < 0 || waitpid(child, &status, 0) < 0 || !WIFEXITED(status) ||
-	    WEXITSTATUS(status) == SSH_FAILED)
-		return failed(c, login);
-	if (WEXITSTATUS(status) == 0)
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "remote", step->hint, "%s could not %s", login,
-			     step->purpose);
+	if (len == 0 && byte == '\n')
+		return;
+	if (len == sizeof(s->output) - 1)
+		memmove(s->output, s->output + 1, len--);
+	s->output[len] = byte;
+	s->output[len + 1] = '\0';
 }
+
+/* An option would override the user's configuration, and an older ssh refuses a newer option. So
+ * each is given only if `ssh -G`, which connects nowhere, prints the line that calls for it. */
+static void choose_options(const struct kith_cli *c, struct kith_ssh *s, int64_t deadline_ms)
+{
+	const struct {
+		const char *line, *option;
+	} all[KITH_SSH_OPTIONS_MAX - 1] = {
+		{"\nconnecttimeout none\n", c->timeout_given ? NULL : "-oConnectTimeout=10"},
+		{"\nserveraliveinterval 0\n", "-oServerAliveInterval=15"},
+		{"\nloglevel INFO\n", c->quiet ? "-oLogLevel=ERROR" : NULL},
+		{"\nbatchmode no\n", s->never_prompts ? "-oBatchMode=yes" : NULL},
+		/* Other sessions must not depend on an ssh that ends with this command. */
+		{"\ncontrolpersist no\n", "-oControlMaster=no"},
+		{"\nremotecommand ", "-oRemoteCommand=none"},
+		{"\nsessiontype none\n", "-oSessionType=default"},
+		{"\nstdinnull yes\n", "-oStdinNull=no"},
+		/* The empty line shows that the prompts are over. */
+		{"\npermitlocalcommand no\n", s->needs_root ? NULL : "-oPermitLocalCommand=yes"},
+		{"\npermitlocalcommand no\n", s->needs_root ? NULL : "-oLocalCommand=echo"},
+	};
+	const int fd = start(s, (const char *const[]){"-G", "--", s->login, NULL}, true);
+	char settings[SETTINGS_MAX] = "";
+	size_t len = 0, more, count = 0;
+
+	shutdown(fd, SHUT_WR);
+	while ((more = read_until(fd, settings + len, sizeof(settings) - 1 - len, deadline_ms)) > 0)
+		len += more;
+	close(fd);
+	end(&s->pid);
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		if (all[i].option != NULL && strstr(settings, all[i].line) != NULL)
+			s->options[count++] = all[i].option;
+}
+
+/* --- failures --- */
+
+bool kith_ssh_is_lost(const struct kith_cli *c)
+{
+	if (c->via == NULL)
+		return false;
+	if (c->via->is_forwarded)
+		return kith_spawn_ended(&c->via->pid, 0);
+	return c->via->control < 0 || poll(&(struct pollfd){c->via->control, POLLIN, 0}, 1, 0) > 0;
+}
+
+static enum kith_exit fail(struct kith_cli *c, enum kith_exit exit, const char *code,
+			   const char *hint, const char *problem)
+{
+	const char *output = c->via->output;
+
+	return kith_cli_fail(c, exit, code, hint, "%s %s%s%s", problem, c->via->login,
+			     *output != '\0' ? ", which printed:\n" : "", output);
+}
+
+enum kith_exit kith_ssh_fail(struct kith_cli *c)
+{
+	if (kith_ssh_is_lost(c))
+		return fail(c, KITH_EXIT_UNREACHABLE, "ssh",
+			    "check that ssh can log in there, then repeat this command",
+			    "ssh has no connection to");
+	return fail(c, KITH_EXIT_UNREACHABLE, "daemon_down",
+		    c->via->is_forwarded ? "kithd must run there; without the packages of this "
+					   "release, the login must "
+					   "also be root or in the group of the socket, and sshd "
+					   "must allow forwarding"
+					 : "see the log there: journalctl -u kithd -n 20",
+		    "cannot reach kithd through");
+}
+
+static enum kith_exit fail_late(struct kith_cli *c)
+{
+	return fail(c, KITH_EXIT_UNREACHABLE, "ssh",
+		    "check that ssh can log in there, or use a longer --timeout",
+		    "the time ran out during the login to");
+}
+
+/* --- a host without `kith remote` --- */
 
 static bool is_listening(const struct sockaddr_un *at)
 {
@@ -121,8 +185,9 @@ static bool is_listening(const struct sockaddr_un *at)
 
 /* The local socket loses its name at once and is used through a descriptor, so that Ctrl-C leaves
  * no file behind. A shared connection is avoided, because it would keep the forwarding. */
-enum kith_exit kith_ssh_forward(struct kith_cli *c, const char *remote)
+static enum kith_exit forward_socket(struct kith_cli *c, struct kith_ssh *s, int64_t deadline_ms)
 {
+	const char *remote = s->socket != NULL ? s->socket : kith_place_system_socket();
 	struct sockaddr_un local = {.sun_family = AF_UNIX};
 	char directory[] = "/tmp/kith.XXXXXX", forward[2 * sizeof(local.sun_path) + 2];
 	const char *const words[] = {"-N",
@@ -132,9 +197,8 @@ enum kith_exit kith_ssh_forward(struct kith_cli *c, const char *remote)
 				     "-oClearAllForwardings=no",
 				     forward,
 				     "--",
-				     c->via,
+				     s->login,
 				     NULL};
-	pid_t child;
 	int fd;
 
 	if (*remote != '/' || strchr(remote, ':') != NULL ||
@@ -146,15 +210,228 @@ enum kith_exit kith_ssh_forward(struct kith_cli *c, const char *remote)
 		return kith_cli_fail_errno(c, errno, NULL, "cannot create a directory in /tmp");
 	snprintf(local.sun_path, sizeof(local.sun_path), "%s/socket", directory);
 	snprintf(forward, sizeof(forward), "-L%s:%s", local.sun_path, remote);
-	fd = open("/dev/null", O_RDWR | O_CLOEXEC);
-	child = start(c, words, fd);
-	close(fd);
-	while (!kith_spawn_ended(&child, POLL_MS) && !is_listening(&local))
+	s->is_forwarded = true;
+	s->control = start(s, words, false);
+	while (!kith_spawn_ended(&s->pid, POLL_MS) && !is_listening(&local) &&
+	       kith_now_ms() < deadline_ms)
 		continue;
 	fd = open(local.sun_path, O_PATH | O_CLOEXEC);
 	unlink(local.sun_path);
 	rmdir(directory);
 	snprintf(c->socket_buf, sizeof(c->socket_buf), "/proc/self/fd/%d", fd);
 	c->socket = c->socket_buf;
-	return fd >= 0 ? KITH_EXIT_YES : failed(c, c->via);
+	if (fd >= 0)
+		return KITH_EXIT_YES;
+	return kith_ssh_is_lost(c) ? kith_ssh_fail(c) : fail_late(c);
+}
+
+static int await_exit(struct kith_ssh *s)
+{
+	int status;
+	const bool has_exited = s->pid > 0 && waitpid(s->pid, &status, 0) > 0 && WIFEXITED(status);
+
+	s->pid = 0;
+	return has_exited ? WEXITSTATUS(status) : SSH_FAILED;
+}
+
+/* The echo ends the last line of a login script. */
+enum kith_exit kith_ssh_run(struct kith_cli *c, const struct kith_ssh_script *script,
+			    const char *input)
+{
+	static const char as_root[] =
+		"sh -c 'echo; test $(id -u) = 0 || exec sudo -n sh -c \"$0\"; eval \"$0\"' ";
+	const int64_t deadline_ms = /* for the login, and then for the script */
+		c->timeout_given ? kith_now_ms() + 2 * c->timeout_ms + KITH_SSH_GRACE_MS
+				 : INT64_MAX;
+	struct kith_ssh *s = c->via;
+	char command[KITH_SHELL_WORD_MAX], byte;
+	const char *const words[] = {"-oClearAllForwardings=yes", "--", s->login,
+				     kith_shell_word(as_root, script->text, command), NULL};
+	const int fd = start(s, words, false);
+	int status;
+
+	/* If ssh does not take the input, its exit status shows that. */
+	(void)send(fd, input, strlen(input), MSG_NOSIGNAL);
+	shutdown(fd, SHUT_WR);
+	*s->output = '\0';
+	while (read_until(fd, &byte, 1, deadline_ms) > 0)
+		add_output(s, byte);
+	close(fd);
+	if (kith_now_ms() >= deadline_ms)
+		return fail_late(c);
+	status = await_exit(s);
+	if (status == SSH_FAILED)
+		return kith_ssh_fail(c);
+	return status == 0 ? KITH_EXIT_YES
+			   : fail(c, KITH_EXIT_REFUSED, "remote", script->hint, script->problem);
+}
+
+static enum kith_exit fall_back(struct kith_cli *c, struct kith_ssh *s, int64_t deadline_ms)
+{
+	const int status = await_exit(s);
+
+	if (status == SSH_FAILED)
+		return kith_ssh_fail(c);
+	if (status == KITH_EXIT_USAGE) /* an earlier release does not know the verb */
+		*s->output = '\0';
+	if (!s->needs_root)
+		return forward_socket(c, s, deadline_ms);
+	/* A kith that the login does not find may be in the PATH of sudo. */
+	s->is_scripted = status == KITH_EXIT_USAGE || status == KITH_CHILD_NOT_FOUND;
+	if (s->is_scripted)
+		return KITH_EXIT_YES;
+	return fail(c, KITH_EXIT_REFUSED, "remote", KITH_SSH_NEEDS, "cannot run the admission on");
+}
+
+/* --- the session --- */
+
+/* An account that only forwards sockets may have a forced command that never exits. So the first
+ * output starts a time limit, which leaves the second login its share of --timeout. */
+static int64_t await_login(int fd, int64_t deadline_ms)
+{
+	struct pollfd output = {fd, POLLIN, 0};
+	int64_t now_ms;
+
+	while ((now_ms = kith_now_ms()) < deadline_ms && output.revents == 0)
+		kith_poll_until(&output, 1, deadline_ms);
+	return now_ms + kith_earlier_ms(GREETING_WAIT_MS, (deadline_ms - now_ms) / 2);
+}
+
+/* A login script may print anything first. Without a greeting, that text may be the reason. */
+static bool await_greeting(struct kith_ssh *s, int fd, int64_t deadline_ms)
+{
+	static const char greeting[] = KITH_CHANNELS_GREETING;
+	size_t matched = 0;
+	char byte;
+
+	while (greeting[matched] != '\0') {
+		if (read_until(fd, &byte, 1, deadline_ms) == 0)
+			return false;
+		matched = byte == greeting[matched] ? matched + 1 : byte == *greeting;
+		add_output(s, byte);
+	}
+	*s->output = '\0';
+	return true;
+}
+
+static enum kith_exit start_channels(struct kith_cli *c, struct kith_ssh *s, int fd)
+{
+	int pair[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
+		return kith_cli_fail_errno(c, errno, NULL, "cannot create a socket");
+	s->channels_pid = kith_fork_bound();
+	if (s->channels_pid == 0) {
+		signal(SIGPIPE, SIG_IGN);
+		close(pair[0]);
+		kith_channels_run(&(struct kith_channels){.in = fd, .out = fd, .control = pair[1]});
+		_exit(0);
+	}
+	close(pair[1]);
+	s->control = pair[0];
+	return s->channels_pid > 0 ? KITH_EXIT_YES
+				   : kith_cli_fail_errno(c, errno, NULL, "cannot start a process");
+}
+
+/* Only --timeout limits the whole login, because a person may have to answer a prompt. With --json,
+ * an earlier release keeps its complaint off the terminal. */
+enum kith_exit kith_ssh_open(struct kith_cli *c, struct kith_ssh *s)
+{
+	const int64_t deadline_ms = c->timeout_given ? kith_now_ms() + c->timeout_ms : INT64_MAX;
+	char socket[KITH_SHELL_WORD_MAX], command[KITH_SHELL_WORD_MAX + 64];
+	const char *const words[] = {"-oClearAllForwardings=yes", "--", s->login, command, NULL};
+	int64_t greeting_ms;
+	enum kith_exit got;
+	int fd;
+
+	if (!is_destination(s->login))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "use HOST, USER@HOST or ssh://USER@HOST:PORT",
+				     "%s: '%s' is not a destination for ssh", s->flag, s->login);
+	c->via = s;
+	s->control = -1;
+	snprintf(command, sizeof(command), "kith remote --json --sudo %s%s",
+		 s->needs_root ? "always" : "auto",
+		 kith_shell_word(" --socket=", s->socket, socket));
+	choose_options(c, s, deadline_ms);
+	fd = start(s, words, false);
+	greeting_ms = s->needs_root ? deadline_ms : await_login(fd, deadline_ms);
+	if (await_greeting(s, fd, greeting_ms)) {
+		got = start_channels(c, s, fd);
+	} else if (kith_now_ms() >= deadline_ms) {
+		got = fail_late(c);
+	} else if (kith_now_ms() < greeting_ms) {
+		got = fall_back(c, s, deadline_ms);
+	} else {
+		end(&s->pid);
+		got = forward_socket(c, s, deadline_ms);
+	}
+	close(fd);
+	return got;
+}
+
+void kith_ssh_close(struct kith_cli *c)
+{
+	if (c->via == NULL)
+		return;
+	end(&c->via->pid);
+	if (c->via->control >= 0)
+		close(c->via->control);
+	end(&c->via->channels_pid);
+	c->via = NULL;
+}
+
+void kith_ssh_request(const struct kith_cli *c, const char *step, struct kith_writer *w,
+		      struct kith_buf *request)
+{
+	kith_request_begin(w, request);
+	kith_write_key_text(w, "step", step);
+	kith_write_key_u64(w, "timeout_ms", (uint64_t)c->timeout_ms);
+}
+
+static enum kith_exit read_reply(struct kith_cli *c, int fd, int64_t wait_ms, struct kith_reply *r)
+{
+	const int64_t deadline_ms = kith_now_ms() + wait_ms;
+	uint8_t bytes[BUFSIZ];
+	size_t len, used;
+	uint64_t exit;
+	int rc = 0;
+
+	while (rc == 0 && (len = read_until(fd, bytes, sizeof(bytes), deadline_ms)) > 0)
+		rc = kith_reply_feed(r, bytes, len, &used);
+	if (rc == 0 && kith_now_ms() >= deadline_ms)
+		return kith_cli_fail(c, KITH_EXIT_TIMEOUT, "timeout", "use a longer --timeout",
+				     "no answer from %s within %.1fs", c->via->login,
+				     (double)wait_ms / 1000);
+	if (rc == 0)
+		return kith_ssh_fail(c);
+	if (kith_reply_bool(r->root, "ok", false))
+		return KITH_EXIT_YES;
+	exit = kith_reply_uint(r->root, "error.exit", 0);
+	if (exit < KITH_EXIT_USAGE || exit > KITH_EXIT_REFUSED)
+		exit = KITH_EXIT_REFUSED;
+	return kith_cli_fail(
+		c, (enum kith_exit)exit, kith_reply_text(r, r->root, "error.code", "remote"),
+		kith_reply_text(r, r->root, "error.hint", NULL), "on %s: %s", c->via->login,
+		kith_reply_text(r, r->root, "error.message", "invalid answer"));
+}
+
+enum kith_exit kith_ssh_ask(struct kith_cli *c, struct kith_writer *w, int64_t wait_ms,
+			    struct kith_reply *reply, int *fd)
+{
+	enum kith_exit got;
+	int channel;
+
+	kith_reply_init(reply);
+	kith_write_end(w);
+	channel = kith_channel_open(c->via->control, w->buf);
+	if (w->buf->len > 0)
+		explicit_bzero(w->buf->p, w->buf->len); /* it may hold keys */
+	kith_buf_fini(w->buf);
+	got = read_reply(c, channel, wait_ms, reply);
+	if (got == KITH_EXIT_YES && fd != NULL)
+		*fd = channel;
+	else if (channel >= 0)
+		close(channel);
+	return got;
 }

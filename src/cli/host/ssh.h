@@ -1,28 +1,60 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/host/ssh.h: reaches another host with the ssh in PATH. ssh keeps the terminal for its prompts
- * and standard error for its messages, and ends when kith does.
+ * cli/host/ssh.h: one login, with the ssh in PATH, that runs `kith remote` on another host. ssh
+ * keeps the terminal for its prompts and standard error for its messages, and ends when kith does.
  */
 #ifndef KITH_CLI_SSH_H
 #define KITH_CLI_SSH_H
 
 #include "cli/common/cli.h"
+#include "client/exchange.h"
 
-enum { KITH_SSH_LINE_MAX = 384 };
+#include <sys/types.h>
 
-struct kith_ssh_step {
-	const char *purpose; /* completes "HOST could not ..." */
-	const char *script;  /* a constant for sh; values belong in the input */
-	const char *hint;    /* for its failure */
+enum { KITH_SSH_OPTIONS_MAX = 11, KITH_SSH_OUTPUT_MAX = 320 };
+/* After its time, a step may still have to end a ping and undo a trial. */
+enum { KITH_SSH_GRACE_MS = 15000 };
+
+#define KITH_SSH_NEEDS                                                                             \
+	"it needs the packages of this release, and a login as root or with sudo that asks for "   \
+	"no password"
+
+struct kith_ssh_script {
+	const char *problem; /* the message of a failure, which the login follows */
+	const char *text, *hint;
 };
 
-/* USAGE: ssh or a shell could take `login` for more than a destination. */
-enum kith_exit kith_ssh_check(struct kith_cli *c, const char *flag, const char *login);
-/* Runs the step as root, through sudo for any other login. `line` gets the last line of its output,
- * because a login script may print others. UNREACHABLE: ssh failed. REFUSED: the script did. */
-enum kith_exit kith_ssh_run(struct kith_cli *c, const char *login, const struct kith_ssh_step *step,
-			    const char *input, char line[KITH_SSH_LINE_MAX]);
-/* Points c->socket at the socket `remote` of the host c->via, until this process ends. */
-enum kith_exit kith_ssh_forward(struct kith_cli *c, const char *remote);
+struct kith_ssh {
+	/* The caller sets these, and zeroes the rest. */
+	const char *flag, *login; /* the flag only names the source of the login in errors */
+	const char *socket;	  /* on the host; NULL: its default */
+	bool needs_root, never_prompts;
+
+	const char *options[KITH_SSH_OPTIONS_MAX];
+	pid_t pid, channels_pid;
+	int control;
+	bool is_forwarded; /* the host runs no `kith remote`, so c->socket leads to its kithd */
+	bool is_scripted;  /* the same if it needs root: only kith_ssh_run() works */
+	char output[KITH_SSH_OUTPUT_MAX]; /* the last text that the host printed at the login */
+};
+
+/* Logs in and sets c->via, so that calls reach the host's kithd. Close it in any case.
+ * UNREACHABLE: ssh failed. REFUSED: the host refuses to run kith as root. */
+enum kith_exit kith_ssh_open(struct kith_cli *c, struct kith_ssh *s);
+void kith_ssh_close(struct kith_cli *c);
+/* Logs in again and runs the script as root. c->via->output gets the end of its output. */
+enum kith_exit kith_ssh_run(struct kith_cli *c, const struct kith_ssh_script *script,
+			    const char *input);
+/* Begins the request for a step of `kith remote`, which gets c->timeout_ms. */
+void kith_ssh_request(const struct kith_cli *c, const char *step, struct kith_writer *w,
+		      struct kith_buf *request);
+/* Ends, sends and frees the request, and records a failure of the step. The caller finishes *reply.
+ * After a success, *fd gets the channel, unless fd is NULL. */
+enum kith_exit kith_ssh_ask(struct kith_cli *c, struct kith_writer *w, int64_t wait_ms,
+			    struct kith_reply *reply, int *fd);
+/* Returns true if c->via is set and its ssh has ended, so that no retry can succeed. */
+bool kith_ssh_is_lost(const struct kith_cli *c);
+/* Records why a connection through c->via has ended. */
+enum kith_exit kith_ssh_fail(struct kith_cli *c);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "cli/common/answer.h"
 #include "cli/host/place.h"
+#include "cli/host/ssh.h"
 #include "client/outcome.h"
 #include "files/state.h"
 #include "seal/certificate.h"
@@ -31,7 +32,8 @@ static enum kith_exit broken(struct kith_caller *k, const char *what)
 {
 	return kith_cli_fail(k->cli, KITH_EXIT_BUG, "bad_answer",
 			     "compare the versions: kith version, kithd --version",
-			     "invalid answer from %s: %s", k->cli->socket, what);
+			     "invalid answer from %s: %s",
+			     k->cli->via != NULL ? k->cli->via->login : k->cli->socket, what);
 }
 
 /* Returns true if the socket is the system's, and this host has never joined a cluster. */
@@ -127,10 +129,7 @@ static enum kith_exit unreachable(struct kith_caller *k)
 	const bool has_state = find_state(socket, state);
 
 	if (k->cli->via != NULL)
-		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
-				     "kithd must run there, the login must be root or in the group of its "
-				     "socket, and sshd must allow forwarding",
-				     "cannot reach kithd through %s", k->cli->via);
+		return kith_ssh_fail(k->cli);
 	if (error == 0)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_gone",
 				     "see the log: journalctl -u kithd -n 20",
@@ -303,7 +302,25 @@ static enum kith_exit send_key(struct kith_caller *k)
 	return got;
 }
 
-enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
+/* The other host connects and shakes hands, so it can explain a failure from its own files. */
+static enum kith_exit open_remote(struct kith_caller *k, struct kith_cli *c)
+{
+	struct kith_reply reply;
+	struct kith_buf request;
+	struct kith_writer w;
+	enum kith_exit got;
+
+	*k = (struct kith_caller){.cli = c, .x = {.fd = -1, .error = ""}};
+	set_outcome(c, KITH_CLIENT_NOT_SENT);
+	kith_ssh_request(c, "connect", &w, &request);
+	got = kith_ssh_ask(c, &w, c->timeout_ms, &reply, &k->x.fd);
+	kith_reply_fini(&reply);
+	if (got == KITH_EXIT_UNREACHABLE && !kith_ssh_is_lost(c))
+		k->temporary = KITH_TEMPORARY_UNREACHABLE;
+	return got == KITH_EXIT_YES && c->idempotency_key != NULL ? send_key(k) : got;
+}
+
+static enum kith_exit open_socket(struct kith_caller *k, struct kith_cli *c)
 {
 	const int rc = kith_exchange_open(&k->x, c->socket, kith_now_ms() + c->timeout_ms);
 
@@ -321,6 +338,11 @@ enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
 	if (rc == 0 && c->idempotency_key != NULL)
 		return send_key(k);
 	return ended(k, rc, "handshake", NULL);
+}
+
+enum kith_exit kith_caller_open(struct kith_caller *k, struct kith_cli *c)
+{
+	return c->via != NULL && !c->via->is_forwarded ? open_remote(k, c) : open_socket(k, c);
 }
 
 void kith_caller_close(struct kith_caller *k)

@@ -8,8 +8,16 @@
 enum { NAMES_SHOWN = 8, LIST_TEXT = 2048 };
 
 static const struct {
-	const char *key, *label;
-} lists[] = {{"problems", "problems"}, {"notes", "notes"}, {"pending_settings", "needs restart"}};
+	const char *key, *own_key, *label;
+} lists[] = {{"problems", "own_problems", "problems"},
+	     {"notes", "own_notes", "notes"},
+	     {"pending_settings", "pending_settings", "needs restart"}};
+
+/* Releases up to 1.2.0 do not separate the shared causes from a member's own problems. */
+static bool has_causes(const struct kith_reply *r)
+{
+	return kith_value_is(kith_reply_get(r->root, "causes"), KITH_TREE_ARRAY);
+}
 
 static const char *text_of(struct kith_reply *r, struct kith_value map, const char *key)
 {
@@ -43,7 +51,7 @@ static void print_group(struct kith_cli *c, struct kith_reply *r, struct kith_va
 	const double left_s = kith_reply_real(group, "certificate_left_s", 0);
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(group, "members"));
 	char left[KITH_AGE_TEXT_MAX], list[LIST_TEXT];
-	const char *state = text_of(r, group, "state");
+	const char *state = text_of(r, group, has_causes(r) ? "own_state" : "state");
 	struct kith_value member;
 	uint32_t shown = 0;
 
@@ -57,7 +65,8 @@ static void print_group(struct kith_cli *c, struct kith_reply *r, struct kith_va
 		fprintf(c->out, " and %u more (-v)", count - shown);
 	fputc('\n', c->out);
 	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-		if (*kith_ask_texts(r, group, lists[i].key, " ", list, sizeof(list)) != '\0')
+		if (*kith_ask_texts(r, group, has_causes(r) ? lists[i].own_key : lists[i].key, " ",
+				    list, sizeof(list)) != '\0')
 			fprintf(c->out, "  ! %s: %s\n", lists[i].label, list);
 	if (strcmp(state, "silent") == 0)
 		fputs("  ! no answer came in time: kith why NAME\n", c->out);
@@ -66,15 +75,40 @@ static void print_group(struct kith_cli *c, struct kith_reply *r, struct kith_va
 		      c->out);
 }
 
+static void print_cause(struct kith_cli *c, struct kith_reply *r, struct kith_value cause)
+{
+	char names[LIST_TEXT], text[LIST_TEXT];
+
+	kith_ask_texts(r, cause, "members", " ", names, sizeof(names));
+	fprintf(c->out, "  ! %s%s%s%s [%s]\n",
+		kith_reply_bool(cause, "note", false) ? "note: " : "", names,
+		*names != '\0' ? ": " : "",
+		kith_clean(text_of(r, cause, "message"), text, sizeof(text)),
+		text_of(r, cause, "code"));
+	if (*kith_reply_text(r, cause, "hint", "") != '\0')
+		fprintf(c->out, "    %s\n",
+			kith_clean(text_of(r, cause, "hint"), text, sizeof(text)));
+}
+
 static void print_head(struct kith_cli *c, struct kith_reply *r)
 {
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "causes"));
+	const unsigned age_s = (unsigned)(kith_reply_uint(r->root, "survey_age_ms", 0) / 1000);
 	const char *state = text_of(r, r->root, "state");
+	const char *message = kith_reply_text(r, r->root, "message", "");
+	struct kith_value cause;
+	char text[LIST_TEXT];
 
-	fprintf(c->out, "%s%s%s: %u of %u members report that they are healthy\n",
+	fprintf(c->out, "%s%s%s: %s%s%u of %u members are healthy\n",
 		kith_color(c, strcmp(state, "healthy") == 0 ? KITH_COLOR_GOOD : KITH_COLOR_BAD),
-		state, kith_color(c, KITH_COLOR_NONE),
-		(unsigned)kith_reply_uint(r->root, "healthy", 0),
+		state, kith_color(c, KITH_COLOR_NONE), kith_clean(message, text, sizeof(text)),
+		*message != '\0' ? "; " : "",
+		(unsigned)kith_reply_uint(r->root, has_causes(r) ? "own_healthy" : "healthy", 0),
 		(unsigned)kith_reply_uint(r->root, "total", 0));
+	while (kith_value_next(&walk, &cause))
+		print_cause(c, r, cause);
+	if (age_s > 0)
+		fprintf(c->out, "  ! note: these answers are %u s old\n", age_s);
 	if (kith_reply_bool(r->root, "profiles_differ", false))
 		fputs("  ! note: timing.profile differs; set the same on all hosts\n", c->out);
 	fputs("STATE       COUNT  VERSION  BUILD     PROFILE  ISSUER    EXPIRY   MEMBERS\n",

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "cli/common/answer.h"
 #include "cli/host/child.h"
+#include "cli/host/ssh.h"
 #include "seal/hash.h"
 
 #include <errno.h>
@@ -253,8 +254,8 @@ enum kith_exit kith_on_change(struct kith_cli *c, const struct kith_args *a,
 			got = follow(&f, &p);
 		}
 		kith_pages_fini(&p);
-		if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE &&
-		    got != KITH_EXIT_TIMEOUT)
+		if (got != KITH_EXIT_YES && (kith_ssh_is_lost(c) || (got != KITH_EXIT_UNREACHABLE &&
+								     got != KITH_EXIT_TIMEOUT)))
 			return got;
 		if (got != KITH_EXIT_YES && !is_reported)
 			kith_cli_say(c, "kith: %s; waiting for kithd", c->failure.message);

@@ -7,17 +7,22 @@
 
 #include "base/crc.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/current_key.h"
 #include "cli/admission/former.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/remote.h"
 #include "cli/admission/vouch.h"
+#include "cli/admission/vouch.h"
+#include "cli/host/ssh.h"
 #include "seal/hash.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static const struct kith_flag kith_admit_flags[] = {
 	{"ssh", 0, "LOGIN", "set the host up over ssh, and wait until it is ready"},
 	{"renewer", 0, NULL, "with --ssh, also install a renewer there"},
+	{"reissue", 0, NULL, "with --ssh, replace an expired or different certificate"},
 	{"zone", 'z', "ZONE", "the host's zone, such as a rack, site or region"},
 	{"service", 'S', "GLOB", "services it may register; repeatable (default '*')"},
 	{"no-services", 0, NULL, "withhold the right to register services"},
@@ -76,6 +81,34 @@ static void tell(struct kith_cli *c, const struct kith_idfile *f)
 		     f->name, f->name);
 }
 
+static enum kith_exit check_file(struct kith_cli *c, const struct kith_authority_file *authority)
+{
+	uint8_t key[KITH_KEY_LEN];
+	enum kith_exit got = kith_admit_identity(c, authority->seed, key, NULL);
+
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_check_retired(c, key);
+	return got == KITH_EXIT_YES ? kith_current_key_check(c, authority) : got;
+}
+
+/* This verb needs no daemon, so the login of KITH_VIA asks no question and may fail. */
+static enum kith_exit check_key(struct kith_cli *c, const struct kith_args *a,
+				const struct kith_authority_file *authority)
+{
+	struct kith_ssh ssh = {.flag = "KITH_VIA", .login = getenv("KITH_VIA"), .never_prompts = true};
+	struct kith_cli remote = *c;
+
+	if (ssh.login == NULL || *ssh.login == '\0' || kith_args_has(a, "socket"))
+		return check_file(c, authority);
+	remote.timeout_given = true;
+	if (kith_ssh_open(&remote, &ssh) != KITH_EXIT_YES)
+		kith_cli_say(c, "warning: the cluster key is unchecked: %s", remote.failure.message);
+	else if (check_file(&remote, authority) != KITH_EXIT_YES)
+		c->failure = remote.failure;
+	kith_ssh_close(&remote);
+	return c->failure.exit;
+}
+
 static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 				 const struct kith_authority_file *authority, struct kith_admit *m)
 {
@@ -85,6 +118,8 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 	uint32_t not_after = 0;
 	enum kith_exit got = find_identity(c, a, m, seed);
 
+	if (got == KITH_EXIT_YES)
+		got = check_key(c, a, authority);
 	if (got == KITH_EXIT_YES && kith_issued_mentions(authority, m))
 		got = kith_signed_read(c, authority, &log);
 	if (got == KITH_EXIT_YES)
@@ -110,6 +145,8 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 	struct kith_admit m;
 	enum kith_exit got = kith_admit_words(c, a, a->operands[0], services, &m);
 
+	if (login == NULL && kith_args_has(a, "reissue"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help admit", "--reissue needs --ssh");
 	if (kith_args_has(a, login != NULL ? "key" : "renewer"))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help admit",
 				     login != NULL ? "--ssh asks the host for its key, so omit --key"
@@ -127,8 +164,7 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 	apply_defaults(a, &scope, &m);
 	got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
-		got = login != NULL ? kith_remote_admit(c, &authority, &m, login,
-							kith_args_has(a, "renewer"))
+		got = login != NULL ? kith_remote_admit(c, a, &authority, &m)
 				    : print_file(c, a, &authority, &m);
 	kith_authority_wipe(&authority);
 	return got;
@@ -140,7 +176,8 @@ const struct kith_verb kith_verb_admit = {
 	.args = "NAME",
 	.synopsis = "let a host in, over ssh or with an identity file",
 	.help = "Signs a certificate for NAME with the authority file. With --ssh USER@HOST,\n"
-		"installs it on that host and starts kithd; that is safe to repeat.\n"
+		"installs it on that host and starts kithd. A repeat mends the host's keys,\n"
+		"seeds and renewer; with --reissue, also its zone, rights, expiry and authority.\n"
 		"Otherwise prints the new host's identity file, which must stay secret.\n"
 		"Install it on the new host with kith join FILE.\n"
 		"A delegated authority's scope supplies the default zone, services and rights.\n"
@@ -148,5 +185,6 @@ const struct kith_verb kith_verb_admit = {
 	.flags = kith_admit_flags,
 	.operands_min = 1,
 	.operands_max = 1,
+	.via = kith_via_ignored,
 	.run = kith_cmd_admit,
 };

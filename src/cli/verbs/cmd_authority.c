@@ -9,7 +9,7 @@
 #include "cli/admission/impact.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/pool.h"
-#include "cli/admission/renewer.h"
+#include "cli/admission/renewer_new.h"
 #include "cli/admission/retire.h"
 #include "cli/admission/seeds.h"
 #include "cli/admission/vouch.h"
@@ -316,9 +316,56 @@ static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
 
 /* --- list ------------------------------------------------------------------------------------ */
 
-static enum kith_exit list(struct kith_cli *c)
+/* A delegation has no name. Only the files and signing logs on this host know one. */
+struct labels {
+	struct kith_cli c;
+	size_t count;
+	struct label {
+		char id[KITH_ID_TEXT], text[KITH_NAME_MAX + sizeof(".authority")];
+	} all[KITH_CHAIN_MAX];
+};
+
+static void add_label(struct labels *x, const struct kith_mid *id, const char *text)
 {
-	static const char *const heads[] = {"ID", "KIND", "NAMES", "ZONE", "SERVICES", "HOSTS", "UNTIL", "BY", NULL};
+	if (x->count == KITH_CHAIN_MAX)
+		return;
+	kith_hex_write(id->b, sizeof(id->b), x->all[x->count].id);
+	snprintf(x->all[x->count++].text, sizeof(x->all->text), "%.*s",
+		 (int)sizeof(x->all->text) - 1, text);
+}
+
+static void read_labels(void *ctx, const struct kith_authority_file *f)
+{
+	const char *slash = strrchr(f->path, '/');
+	struct labels *x = ctx;
+	struct kith_signed log = {.all = NULL};
+	struct kith_mid id;
+
+	if (f->is_sealed)
+		kith_authority_id(id.b, f->public_key);
+	else if (kith_admit_authority_id(&x->c, f, &id) != KITH_EXIT_YES)
+		return;
+	add_label(x, &id, slash != NULL ? slash + 1 : f->path);
+	if (!kith_vouch_is_pool_file(f) && kith_signed_read_hosts(&x->c, f, &id, 0, &log) == KITH_EXIT_YES)
+		for (size_t i = 0; i < log.count; i++)
+			if (log.all[i].signed_as == KITH_SIGNED_RENEWER)
+				add_label(x, &log.all[i].id, log.all[i].cert.name);
+	kith_signed_fini(&log);
+}
+
+static const char *label_of(const struct labels *x, const char *id)
+{
+	for (size_t i = 0; i < x->count; i++)
+		if (strcmp(x->all[i].id, id) == 0)
+			return x->all[i].text;
+	return NULL;
+}
+
+static enum kith_exit list(struct kith_cli *c, const char *beside)
+{
+	static const char *const heads[] = {"ID", "KIND", "NAMES", "ZONE", "SERVICES", "HOSTS", "UNTIL",
+					    "BY", "CALLED", NULL};
+	struct labels labels = {.c.quiet = true};
 	struct kith_value_walk walk;
 	struct kith_reply r;
 	struct kith_value a;
@@ -333,6 +380,7 @@ static enum kith_exit list(struct kith_cli *c)
 		kith_reply_fini(&r);
 		return got;
 	}
+	kith_admit_each_file(beside, read_labels, &labels);
 	kith_table_init(&t, heads);
 	walk = kith_value_walk(kith_reply_get(r.root, "authorities"));
 	while (kith_value_next(&walk, &a)) {
@@ -341,7 +389,8 @@ static enum kith_exit list(struct kith_cli *c)
 		const char *cells[] = {kith_reply_text(&r, a, "id", "?"),
 				       is_retired ? "retired" : kith_reply_text(&r, a, "kind", "?"),
 				       kith_reply_text(&r, a, "names", "*"), kith_reply_text(&r, a, "zone", NULL),
-				       kith_reply_text(&r, a, "services", "*"), hosts, until, by};
+				       kith_reply_text(&r, a, "services", "*"), hosts, until, by,
+				       label_of(&labels, kith_reply_text(&r, a, "id", ""))};
 
 		snprintf(hosts, sizeof(hosts), "%llu", (unsigned long long)kith_reply_uint(a, "members", 0));
 		snprintf(until, sizeof(until), "%s", kith_reply_text(&r, a, "until", "")); /* the day */
@@ -369,7 +418,7 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
 				     "unexpected argument '%s'", a->operands[operands_max]);
 	if (lists)
-		return list(c);
+		return list(c, kith_args_get(a, "authority"));
 	if (!vouches && !retires && strcmp(a->operands[0], "renewer") != 0)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
 				     "unknown subcommand '%s': use vouch, pool, renewer, retire, seeds or list",
@@ -382,6 +431,11 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 			: add_renewer(c, a, &authority);
 	kith_authority_wipe(&authority);
 	return got;
+}
+
+static enum kith_via via(const struct kith_args *a)
+{
+	return strcmp(a->operands[0], "seeds") == 0 ? KITH_VIA_NEEDLESS : KITH_VIA_USED;
 }
 
 const struct kith_verb kith_verb_authority = {
@@ -411,5 +465,6 @@ const struct kith_verb kith_verb_authority = {
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_WORDS,
 	.words = "vouch pool renewer retire seeds list",
+	.via = via,
 	.run = kith_cmd_authority,
 };

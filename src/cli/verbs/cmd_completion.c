@@ -150,5 +150,6 @@ const struct kith_verb kith_verb_completion = {
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_WORDS,
 	.words = "bash zsh fish",
+	.via = kith_via_ignored,
 	.run = kith_cmd_completion,
 };

@@ -357,5 +357,6 @@ const struct kith_verb kith_verb_config = {
 	.operands_max = 2,
 	.operands = KITH_OPERANDS_WORDS,
 	.words = "check show",
+	.via = kith_via_refused,
 	.run = kith_cmd_config,
 };

@@ -356,5 +356,6 @@ const struct kith_verb kith_verb_demo = {
 		"no root and no configuration. On a terminal, the other two run until Ctrl-C. If\n"
 		"a step times out, exits with 1 and keeps the daemons' logs.",
 	.flags = kith_demo_flags,
+	.via = kith_via_ignored,
 	.run = kith_cmd_demo,
 };

@@ -208,5 +208,6 @@ const struct kith_verb kith_verb_handle = {
 		"--state. Runs until stopped, and waits for kithd. See kith-events(7).",
 	.flags = flags,
 	.operands_max = -1,
+	.via = kith_via_refused,
 	.run = run,
 };

@@ -20,7 +20,8 @@ static const struct topic {
 	{"membership", 5, {"init", "admit", "join", "leave", "revoke", "ticket", "forget", "release", "tag"}},
 	{"events", 0, {"event", "query", "handle"}},
 	{"security", 0, {"renew", "key", "authority", "issued"}},
-	{"other", 0, {"demo", "start", "chaos", "config", "reload", "completion", "help", "version"}},
+	{"other", 0,
+	 {"demo", "start", "chaos", "config", "reload", "remote", "completion", "help", "version"}},
 	{NULL, 0, {NULL}},
 };
 
@@ -199,5 +200,6 @@ const struct kith_verb kith_verb_help = {
 	.flags = kith_help_flags,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_VERBS,
+	.via = kith_via_ignored,
 	.run = kith_cmd_help,
 };

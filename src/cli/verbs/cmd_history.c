@@ -22,6 +22,7 @@ static const char *describe_caller(struct kith_reply *r, struct kith_value e, ch
 {
 	const char *interface = kith_reply_text(r, e, "interface", NULL);
 	const uint64_t uid = kith_reply_uint(e, "uid", UINT64_MAX);
+	const char *sudo_user = kith_reply_text(r, e, "sudo_user", NULL);
 	const struct passwd *user;
 
 	if (interface == NULL)
@@ -32,7 +33,9 @@ static const char *describe_caller(struct kith_reply *r, struct kith_value e, ch
 		return out;
 	}
 	user = getpwuid((uid_t)uid);
-	if (user != NULL)
+	if (sudo_user != NULL)
+		snprintf(out, TEXT_BYTES, "sudo:%s/%s", sudo_user, interface);
+	else if (user != NULL)
 		snprintf(out, TEXT_BYTES, "%s/%s", user->pw_name, interface);
 	else
 		snprintf(out, TEXT_BYTES, "%" PRIu64 "/%s", uid, interface);
@@ -60,6 +63,20 @@ static const char *describe_reason(struct kith_reply *r, struct kith_value e, ch
 	snprintf(out, TEXT_BYTES, "%s%s%s", outcome,
 		 *outcome != '\0' && *reason != '\0' ? ": " : "", reason);
 	return out;
+}
+
+static void print_reach(struct kith_cli *c, struct kith_reply *r)
+{
+	const char *begins = kith_reply_text(r, r->root, "begins", "");
+	const char *churn_begins = kith_reply_text(r, r->root, "churn_begins", begins);
+
+	if (*begins != '\0')
+		kith_cli_say(c, "this host's history begins only at %s", begins);
+	if (strcmp(churn_begins, begins) != 0)
+		kith_cli_say(c,
+			     "the entries of services, joins and leaves begin only at %s; "
+			     "raise history.max-kib to keep more",
+			     churn_begins);
 }
 
 static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
@@ -93,6 +110,8 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 			     "the newest %zu of %" PRIu64
 			     " entries; --limit or --until shows older ones",
 			     table.rows, total);
+	if (fflush(c->out) == 0)
+		print_reach(c, r);
 	kith_table_fini(&table);
 	return got;
 }

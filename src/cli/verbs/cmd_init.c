@@ -14,7 +14,7 @@
 #include "cli/admission/install.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
-#include "cli/admission/remote.h"
+#include "cli/admission/renewer.h"
 #include "seal/hash.h"
 
 #include <errno.h>
@@ -40,20 +40,32 @@ static const struct kith_flag kith_init_flags[] = {
 	{NULL, 0, NULL, NULL},
 };
 
-/* This host's identity seed: the one that lies there, or a new one. */
-static enum kith_exit own_identity(struct kith_install *in, struct kith_cli *c,
-				   uint8_t seed[KITH_KEY_LEN], uint8_t public_key[KITH_KEY_LEN],
-				   struct kith_mid *mid)
+/* The workstations of release 1.2.0 read this line. Its last word is the key's signature of itself. */
+static enum kith_exit describe(struct kith_cli *c, const struct kith_install *in,
+			       const uint8_t seed[KITH_KEY_LEN])
 {
-	bool found;
-	enum kith_exit got = kith_install_identity(in, c, seed, &found);
+	char key[KITH_KEY_TEXT_LEN + 1], proof[2 * KITH_SIG_LEN + 1], renewer[2 * 16 + 1] = "-";
+	uint8_t signature[KITH_SIG_LEN];
+	struct kith_report report = {0};
+	enum kith_exit got = KITH_EXIT_YES;
+	struct kith_identity id;
+	struct kith_idfile f;
+	struct kith_mid mid;
+	const enum kith_file_result result = kith_place_read_installed(in->state_dir, &f, &report);
 
-	if (got == KITH_EXIT_YES && !found)
-		got = kith_admit_key(c, seed);
-	if (got == KITH_EXIT_YES)
-		got = kith_admit_identity(c, seed, public_key, mid);
-	if (got == KITH_EXIT_YES && !found)
-		got = kith_install_new_identity(in, c, seed, mid);
+	if (kith_renewer_installed(c, false, &mid))
+		kith_hex_write(mid.b, sizeof(mid.b), renewer);
+	if ((result == KITH_FILE_OK || result == KITH_FILE_ABSENT) && kith_identity_init(&id, seed) == 0) {
+		kith_sign(&id, "kth.admit", &(struct kith_cid){{0}}, id.pk, sizeof(id.pk), signature);
+		kith_key_write(id.pk, key);
+		kith_hex_write(signature, sizeof(signature), proof);
+		fprintf(c->out, "%s %s %s %s\n", key, result == KITH_FILE_OK ? f.cluster : "-", renewer, proof);
+	} else {
+		got = kith_admit_file_failure(c, result, &report, in->state_dir, NULL);
+	}
+	kith_wipe(&id, sizeof(id));
+	kith_report_clear(&report);
+	kith_idfile_wipe(&f);
 	return got;
 }
 
@@ -62,11 +74,10 @@ static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in
 	uint8_t seed[KITH_KEY_LEN], key[KITH_KEY_LEN];
 	char text[KITH_KEY_TEXT_LEN + 1];
 	struct kith_answer an;
-	struct kith_mid mid;
-	enum kith_exit got = own_identity(in, c, seed, key, &mid);
+	enum kith_exit got = kith_install_own_identity(in, c, seed, key);
 
 	if (got == KITH_EXIT_YES && describes && !c->json)
-		got = kith_remote_describe(c, in, seed);
+		got = describe(c, in, seed);
 	kith_wipe(seed, sizeof(seed));
 	if (got != KITH_EXIT_YES || (describes && !c->json))
 		return got;
@@ -84,20 +95,12 @@ static enum kith_exit print_identity(struct kith_cli *c, struct kith_install *in
 	return KITH_EXIT_YES;
 }
 
-/* A running kithd has the lock, and an identity: that is only read. */
 static enum kith_exit identity_only(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *state = kith_args_get(a, "state"), *config = kith_args_get(a, "config");
-	uint8_t seed[KITH_KEY_LEN];
 	struct kith_install in;
-	bool found = false;
 	enum kith_exit got = kith_install_find(&in, c, state, config);
 
-	if (got == KITH_EXIT_YES)
-		got = kith_install_identity(&in, c, seed, &found);
-	kith_wipe(seed, sizeof(seed));
-	if (got == KITH_EXIT_YES && !found)
-		got = kith_install_open(&in, c, state, config);
 	if (got == KITH_EXIT_YES)
 		got = print_identity(c, &in, kith_args_has(a, "describe"));
 	kith_install_close(&in);
@@ -146,9 +149,8 @@ static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 	struct kith_authority_file own = *authority;
 	uint8_t seed[KITH_KEY_LEN];
 	struct kith_idfile file;
-	struct kith_mid mid;
 	uint32_t not_after;
-	enum kith_exit got = own_identity(in, c, seed, m->identity, &mid);
+	enum kith_exit got = kith_install_own_identity(in, c, seed, m->identity);
 
 	own.seed_count = 0;
 	if (got == KITH_EXIT_YES)
@@ -418,5 +420,6 @@ const struct kith_verb kith_verb_init = {
 		"its public key, for kith admit NAME --key KEY.",
 	.flags = kith_init_flags,
 	.operands_max = 1,
+	.via = kith_via_ignored,
 	.run = kith_cmd_init,
 };

@@ -112,5 +112,6 @@ const struct kith_verb kith_verb_issued = {
 		"NAME.authority. Exits with 78 if an entry was changed, removed or inserted.\n"
 		"Needs no passphrase and no daemon.",
 	.flags = kith_issued_flags,
+	.via = kith_via_ignored,
 	.run = kith_cmd_issued,
 };

@@ -270,5 +270,6 @@ const struct kith_verb kith_verb_join = {
 	.operands_min = 1,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_FILES,
+	.via = kith_via_refused,
 	.run = kith_cmd_join,
 };

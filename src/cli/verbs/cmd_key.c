@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * `kith key`: the cluster keys of this host, or those that an authority's file gives to
- * new ones. A new key is carried there by the operator, never by the cluster, so that changing it also
- * shuts out who stole the old one. The order is kept by refusing the wrong step: each host accepts a new
- * key before any sends with it, and sends with it before any drops the old one.
+ * new ones. cli/admission/rotation.h replaces the key of a whole cluster; the other subcommands do
+ * so by hand. The order is kept by refusing the wrong step: each host accepts a new key before any
+ * sends with it, and sends with it before any drops the old one.
  */
 #include "cli/verbs/verb.h"
 
@@ -12,22 +12,27 @@
 #include "base/text.h"
 #include "cli/admission/admit.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/current_key.h"
+#include "cli/admission/rotation.h"
 #include "cli/admission/running.h"
 #include "cli/rpc/ask.h"
 #include "cli/admission/passphrase.h"
 #include "cli/host/place.h"
 #include "files/receipt.h"
 #include "files/secret.h"
+#include "host/enrol.h"
 #include "seal/hash.h"
 
 #include <errno.h>
 #include <string.h>
 
-enum { ID_LEN = 4, ID_TEXT = 2 * ID_LEN + 1 };
+enum { ID_TEXT = KITH_KEY_ID_TEXT };
 
 static const struct kith_flag kith_key_flags[] = {
 	{"first", 'f', NULL, "add: also send with this key from now on"},
 	{"authority", 'a', "FILE", "use the keys in this authority file, not this host's"},
+	{"grace", 0, "DURATION", "rotate: how long the old key fetches the new (30d)"},
+	{"end-grace", 0, NULL, "rotate: end that period now, and keep the key"},
 	{"new", 0, "FILE", "passphrase: read the new one from FILE (default: prompt)"},
 	{"state", 0, "DIR", "the state directory"},
 	{NULL, 0, NULL, NULL},
@@ -43,16 +48,6 @@ struct ring {
 	uint8_t (*keys)[KITH_KEY_LEN];
 	uint8_t *count;
 };
-
-/* What a key is called: it tells nothing of the key. */
-static void id_of(const uint8_t key[KITH_KEY_LEN], char out[ID_TEXT])
-{
-	const struct kith_bytes part = {key, KITH_KEY_LEN};
-	uint8_t id[ID_LEN];
-
-	kith_hash(id, sizeof(id), KITH_LABEL_GATE_HINT, NULL, 0, &part, 1);
-	kith_hex_write(id, sizeof(id), out);
-}
 
 /* --- the file -------------------------------------------------------------------------------- */
 
@@ -75,12 +70,23 @@ static enum kith_file_result lock_and_reread(struct kith_cli *c, struct ring *k,
 {
 	enum kith_file_result result = kith_place_begin_reading(k->dir, r);
 
-	memcpy(k->state.path, k->dir, strlen(k->dir) + 1);
 	if (result == KITH_FILE_OK)
 		result = kith_credentials_open(&k->stored, &k->state, NULL, c->timeout_ms, r);
 	kith_place_return();
 	k->id = k->stored.file;
 	return result;
+}
+
+/* Returns whether the last rotation overrides some of the host's keys, and if so applies it. */
+static bool apply_rotation(struct ring *k)
+{
+	struct kith_report ignored = {.text = NULL};
+	const bool is_changed = kith_place_begin_reading(k->dir, &ignored) == KITH_FILE_OK &&
+				kith_enrol_apply_rotation(&k->id, &k->state);
+
+	kith_place_return();
+	kith_report_clear(&ignored);
+	return is_changed;
 }
 
 static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, struct ring *k)
@@ -97,9 +103,12 @@ static enum kith_exit ring_read(struct kith_cli *c, const struct kith_args *a, s
 		k->keys = k->authority.cluster_keys;
 		k->count = &k->authority.cluster_key_count;
 	} else {
+		memcpy(k->state.path, k->dir, strlen(k->dir) + 1);
 		result = kith_place_read_installed(k->dir, &k->id, &report);
 		if (result == KITH_FILE_OK && strcmp(a->operands[0], "list") != 0)
 			result = lock_and_reread(c, k, &report);
+		if (result == KITH_FILE_OK)
+			(void)apply_rotation(k);
 		k->keys = k->id.cluster_keys;
 		k->count = &k->id.cluster_key_count;
 	}
@@ -138,8 +147,13 @@ static enum kith_exit ring_write(struct kith_cli *c, struct ring *k)
  * an unreachable member, because a program with an older libkith rereads the file on its own. */
 static enum kith_exit change(struct kith_cli *c, struct ring *k)
 {
-	enum kith_exit got = ring_write(c, k);
+	enum kith_exit got;
 
+	if (k->dir[0] != '\0' && apply_rotation(k))
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "rotated",
+				     "use kith key rotate, or a new key",
+				     "that change would undo a step of the last rotation");
+	got = ring_write(c, k);
 	if (got != KITH_EXIT_YES || k->dir[0] == '\0')
 		return got;
 	if (kith_receipt_holder(k->dir) == KITH_HOLDER_NONE) {
@@ -167,7 +181,7 @@ static enum kith_exit make(struct kith_cli *c)
 		return got;
 	kith_admit_protect_output();
 	kith_key_write(key, text);
-	id_of(key, id);
+	kith_key_id(key, id);
 	kith_wipe(key, sizeof(key));
 	if (c->json) {
 		kith_answer_init(&an, true);
@@ -196,7 +210,7 @@ static enum kith_exit list(struct kith_cli *c, const struct ring *k)
 	for (uint8_t i = 0; i < *k->count; i++) {
 		const char *cells[] = {id, i == 0 ? "sends, accepted" : "accepted"};
 
-		id_of(k->keys[i], id);
+		kith_key_id(k->keys[i], id);
 		kith_write_map(&an.w);
 		kith_write_key_text(&an.w, "id", id);
 		kith_write_key_bool(&an.w, "sends", i == 0);
@@ -289,7 +303,7 @@ static enum kith_exit add(struct kith_cli *c, struct ring *k, const char *path, 
 		at = 0;
 	}
 	memcpy(k->keys[at], key, KITH_KEY_LEN);
-	id_of(key, id);
+	kith_key_id(key, id);
 	kith_wipe(key, sizeof(key));
 	got = change(c, k);
 	if (got == KITH_EXIT_YES)
@@ -304,7 +318,7 @@ static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
 	enum kith_exit got;
 
 	for (; at < *k->count; at++) {
-		id_of(k->keys[at], text);
+		kith_key_id(k->keys[at], text);
 		if (strcmp(text, id) == 0)
 			break;
 	}
@@ -326,6 +340,60 @@ static enum kith_exit drop(struct kith_cli *c, struct ring *k, const char *id)
 	if (got == KITH_EXIT_YES)
 		kith_cli_say(c, "%s is no longer accepted. To undo: kith key add FILE%s, with that key", id,
 			     kith_shell_word(" --authority ", k->dir[0] == '\0' ? k->path : NULL, word));
+	return got;
+}
+
+/* Reads the cluster and the keys of an identity file, a ticket or an authority file. */
+static enum kith_exit read_source(struct kith_cli *c, const char *path, struct kith_idfile *f)
+{
+	struct kith_report report = {.text = NULL};
+	struct kith_authority_file authority;
+	char input[KITH_IDFILE_TEXT_MAX], *text = input;
+	enum kith_file_result result;
+	enum kith_exit got = KITH_EXIT_YES;
+	size_t len = 0;
+
+	if (strcmp(path, "-") == 0)
+		got = kith_admit_read_input(c, input, sizeof(input), &len);
+	else if ((result = kith_file_read(path, 0, &text, &len, &report)) != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, path, NULL);
+	if (got == KITH_EXIT_YES && kith_idfile_parse(path, text, len, f, &report) != KITH_FILE_OK &&
+	    kith_authority_parse(path, text, len, &authority, &report) == KITH_FILE_OK) {
+		memcpy(f->cluster, authority.cluster, sizeof(f->cluster));
+		memcpy(f->cluster_keys, authority.cluster_keys, sizeof(f->cluster_keys));
+		f->cluster_key_count = authority.cluster_key_count;
+	}
+	if (text != input)
+		kith_file_free(&text, len);
+	kith_wipe(input, sizeof(input));
+	kith_authority_wipe(&authority);
+	kith_report_clear(&report);
+	return got;
+}
+
+static enum kith_exit copy(struct kith_cli *c, struct ring *k, const char *path)
+{
+	enum kith_exit got = read_source(c, path, &k->id);
+	struct kith_cli unreported = *c;
+	char id[ID_TEXT];
+
+	if (got != KITH_EXIT_YES)
+		return got;
+	if (k->id.cluster_key_count == 0 || strcmp(k->id.cluster, k->authority.cluster) != 0)
+		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file",
+				     "name an authority file, a ticket or a member's cluster.join",
+				     "%s has no cluster key of %s", path, k->authority.cluster);
+	memcpy(k->keys, k->id.cluster_keys, sizeof(k->id.cluster_keys));
+	*k->count = k->id.cluster_key_count;
+	kith_key_id(k->keys[0], id);
+	got = kith_current_key_check(&unreported, &k->authority);
+	if (got != KITH_EXIT_YES)
+		return kith_cli_fail(c, got, "outdated_key",
+				     "copy from the current file, and name the outdated one with --authority",
+				     "kithd does not accept the cluster key of %s; nothing changed", path);
+	got = change(c, k);
+	if (got == KITH_EXIT_YES)
+		say_added(c, k, id, true, false);
 	return got;
 }
 
@@ -364,22 +432,47 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 	return got;
 }
 
+static bool is_rotation(const struct kith_args *a)
+{
+	return a->operand_count > 0 && strcmp(a->operands[0], "rotate") == 0;
+}
+
+static enum kith_via via(const struct kith_args *a)
+{
+	const bool is_copy = a->operand_count > 0 && strcmp(a->operands[0], "copy") == 0;
+
+	return is_rotation(a) || is_copy ? KITH_VIA_USED : KITH_VIA_IGNORED;
+}
+
 static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *word = a->operands[0], *what = a->operand_count > 1 ? a->operands[1] : NULL;
 	const bool is_passphrase = strcmp(word, "passphrase") == 0;
-	const bool is_change = strcmp(word, "add") == 0 || strcmp(word, "drop") == 0 || is_passphrase;
+	const bool is_copy = strcmp(word, "copy") == 0;
+	const bool is_change =
+		strcmp(word, "add") == 0 || strcmp(word, "drop") == 0 || is_copy || is_passphrase;
 	struct kith_authority_lock lock = {.path = NULL};
 	struct ring k = {.path = ""};
 	enum kith_exit got = KITH_EXIT_YES;
 
-	if (!is_change && strcmp(word, "new") != 0 && strcmp(word, "list") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
-				     "key: unknown subcommand '%s': use new, list, add, drop or passphrase",
-				     word);
+	if (!is_change && !is_rotation(a) && strcmp(word, "new") != 0 && strcmp(word, "list") != 0)
+		return kith_cli_fail(
+			c, KITH_EXIT_USAGE, "usage", "see kith help key",
+			"key: unknown subcommand '%s': use rotate, new, list, add, drop, copy or "
+			"passphrase",
+			word);
 	if (is_change != (what != NULL))
+		return kith_cli_fail(
+			c, KITH_EXIT_USAGE, "usage", "see kith help key",
+			is_change ? "key %s: missing argument" : "key %s takes no argument", word);
+	if (is_rotation(a))
+		return kith_rotation_run(c, a);
+	if (kith_args_has(a, "grace") || kith_args_has(a, "end-grace"))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
-				     is_change ? "key %s: missing argument" : "key %s takes no argument", word);
+				     "key %s has no grace period; only key rotate has one", word);
+	if (is_copy && !kith_args_has(a, "authority"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
+				     "key copy: name the file to change with --authority");
 	if (strcmp(word, "new") == 0)
 		return make(c);
 	if (is_passphrase)
@@ -390,6 +483,7 @@ static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a
 		got = ring_read(c, a, &k);
 	if (got == KITH_EXIT_YES)
 		got = strcmp(word, "list") == 0  ? list(c, &k)
+		      : is_copy                  ? copy(c, &k, what)
 		      : strcmp(word, "add") == 0 ? add(c, &k, what, kith_args_has(a, "first"))
 						 : drop(c, &k, what);
 	kith_authority_unlock(&lock);
@@ -401,21 +495,23 @@ static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a
 const struct kith_verb kith_verb_key = {
 	.group = "manage",
 	.name = "key",
-	.args = "new|list|add FILE|drop KEY|passphrase FILE",
+	.args = "rotate|new|list|add FILE|drop KEY|copy FILE|passphrase FILE",
 	.synopsis = "manage cluster keys and the authority's passphrase",
-	.help = "kithd drops packets that no cluster key authenticates. To rotate the key,\n"
-		"create one with kith key new >FILE. Then finish each step on every host before\n"
-		"you start the next:\n"
+	.help = "kithd drops packets that no cluster key authenticates. rotate replaces the key\n"
+		"on all members and in the authority file; repeat it after a failure.\n"
+		"To do so by hand, create a key with kith key new >FILE. Then finish each step\n"
+		"on every host before you start the next:\n"
 		"  kith key add FILE          accept the new key\n"
 		"  kith key add --first FILE  send with it\n"
 		"  kith key drop OLD          stop accepting the old key; list shows its name\n"
-		"Each step takes effect at once. kithd never transmits a key: copy FILE with ssh\n"
-		"(- is standard input).\n"
+		"Each step takes effect at once. Copy FILE with ssh (- is standard input).\n"
+		"copy gives the file of --authority the cluster keys of another file.\n"
 		"passphrase changes the passphrase of an authority file. See kith-admission(7).",
 	.flags = kith_key_flags,
 	.operands_min = 1,
 	.operands_max = 2,
 	.operands = KITH_OPERANDS_WORDS,
-	.words = "new list add drop passphrase",
+	.words = "rotate new list add drop copy passphrase",
+	.via = via,
 	.run = kith_cmd_key,
 };

@@ -5,6 +5,7 @@
 
 #include "base/shell.h"
 #include "cli/admission/install.h"
+#include "cli/admission/vouch.h"
 #include "cli/rpc/change.h"
 
 #include <errno.h>
@@ -30,8 +31,42 @@ static bool is_same_directory(const char *a, const char *b)
 	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
+/* A host without seeds has founded its cluster, whose seed it then is by default. */
+static bool is_seed_in(struct kith_reply *status)
+{
+	const struct kith_value seeds = kith_reply_get(status->root, "seeds");
+	struct kith_value_walk walk = kith_value_walk(seeds);
+	struct kith_value seed;
+
+	while (kith_value_next(&walk, &seed))
+		if (strcmp(kith_reply_text(status, seed, "result", ""), "self") == 0)
+			return true;
+	return kith_value_count(seeds) == 0;
+}
+
+static void name_signer(void *ctx, const struct kith_authority_file *f)
+{
+	kith_cli_say(ctx,
+		     "This host holds the %s %s, which renews nothing from now on.\n"
+		     "  Install one on another host, and destroy this file, which can admit hosts.",
+		     kith_vouch_is_pool_file(f) ? "pool" : "renewer", f->path);
+}
+
+static void name_duties(struct kith_cli *c, const struct kith_install *in, bool may_be_seed)
+{
+	char directory[KITH_PLACE_MAX + sizeof("-renew/")];
+
+	if (may_be_seed)
+		kith_cli_say(
+			c,
+			"Other hosts may use this one as a seed; see REPLACING THE FIRST HOST in "
+			"kith-operations(7).");
+	snprintf(directory, sizeof(directory), "%s-renew/", in->state_dir);
+	kith_admit_each_file(directory, name_signer, c);
+}
+
 /* Asks a running kithd for its state directory; `used` stays empty if none runs. */
-static enum kith_exit ask_state(struct kith_cli *c, char used[KITH_PLACE_MAX])
+static enum kith_exit ask_state(struct kith_cli *c, char used[KITH_PLACE_MAX], bool *may_be_seed)
 {
 	struct kith_reply r;
 	struct kith_ask q;
@@ -43,6 +78,7 @@ static enum kith_exit ask_state(struct kith_cli *c, char used[KITH_PLACE_MAX])
 	if (got == KITH_EXIT_YES)
 		snprintf(used, KITH_PLACE_MAX, "%s",
 			 kith_reply_text(&r, r.root, "daemon.state_dir", "?"));
+	*may_be_seed = is_seed_in(&r);
 	kith_reply_fini(&r);
 	if (got != KITH_EXIT_UNREACHABLE)
 		return got;
@@ -181,15 +217,19 @@ static enum kith_exit change_state(struct kith_cli *c, const struct kith_args *a
 	const char *given = kith_args_get(a, "state");
 	enum kith_exit got = KITH_EXIT_YES;
 	char used[KITH_PLACE_MAX] = "";
+	bool may_be_seed = false;
 	struct kith_install in;
 
 	if (!is_undo || given == NULL)
-		got = ask_state(c, used);
+		got = ask_state(c, used, &may_be_seed);
 	if (got == KITH_EXIT_YES)
 		got = find_state(c, given, used, &in);
 	if (got != KITH_EXIT_YES)
 		return got;
-	return is_undo ? undo(c, &in) : leave_permanently(c, &in, *used != '\0');
+	got = is_undo ? undo(c, &in) : leave_permanently(c, &in, *used != '\0');
+	if (got == KITH_EXIT_YES && !is_undo)
+		name_duties(c, &in, may_be_seed);
+	return got;
 }
 
 static enum kith_exit kith_cmd_leave(struct kith_cli *c, const struct kith_args *a)
@@ -224,5 +264,6 @@ const struct kith_verb kith_verb_leave = {
 		"failed. The host rejoins when kithd starts again, as at a reboot, unless you\n"
 		"give --permanent.",
 	.flags = leave_flags,
+	.via = kith_via_refused,
 	.run = kith_cmd_leave,
 };

@@ -9,8 +9,10 @@
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/confirm.h"
+#include "cli/admission/current_key.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/renewer.h"
+#include "cli/admission/renewer_dates.h"
 #include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
 #include "seal/scope.h"
@@ -239,6 +241,8 @@ static enum kith_exit to_file(struct run *r)
 	struct signed_one s;
 	enum kith_exit got = find_anywhere(r, r->a->operands[0], &old);
 
+	if (got == KITH_EXIT_YES)
+		got = kith_current_key_check(r->c, &r->authority);
 	if (got == KITH_EXIT_YES)
 		got = sign(r, &old, &s);
 	if (got != KITH_EXIT_YES)
@@ -545,6 +549,11 @@ static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args 
 	return got;
 }
 
+static enum kith_via via(const struct kith_args *a)
+{
+	return kith_args_has(a, "install") ? KITH_VIA_REFUSED : KITH_VIA_USED;
+}
+
 const struct kith_verb kith_verb_renew = {
 	.group = "change",
 	.name = "renew",
@@ -565,5 +574,6 @@ const struct kith_verb kith_verb_renew = {
 	.flags = kith_renew_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_MEMBERS,
+	.via = via,
 	.run = kith_cmd_renew,
 };

@@ -8,6 +8,7 @@
 #include "cli/rpc/change.h"
 #include "cli/admission/vouch.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -44,9 +45,17 @@ static enum kith_exit judge_kind(struct kith_cli *c, struct target *t, bool is_t
 {
 	struct kith_reply *r = &t->impact->known;
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
+	const struct kith_chain *chain = &t->impact->before;
+	const struct kith_delegation *own = kith_chain_find(chain, &chain->own, &t->mid);
 	char id[KITH_ID_TEXT];
 	struct kith_value a;
 
+	/* Any delegate can also delegate to the key, which must not shield it from its creator. */
+	if (is_ticket && own != NULL && (own->scope.flags & KITH_VOUCH_TICKET) != 0) {
+		t->is_heard_of = true;
+		t->is_pool = own->scope.flags == KITH_VOUCH_POOL;
+		return KITH_EXIT_YES;
+	}
 	kith_hex_write(t->mid.b, sizeof(t->mid.b), id);
 	while (kith_value_next(&walk, &a)) {
 		if (strcmp(kith_reply_text(r, a, "id", ""), id) != 0)
@@ -191,6 +200,47 @@ static enum kith_exit find_ticket(struct kith_cli *c, const struct kith_args *a,
 	return check_hosts(c, kith_args_has(a, "expel"), t);
 }
 
+static void advise(struct kith_cli *c, bool is_ticket, const struct target *t)
+{
+	if (t->is_pool) {
+		kith_cli_say(c, "Its hosts keep the cluster key, so replace it; see kith-admission(7).");
+	} else if (is_ticket) {
+		kith_cli_say(c, "Hosts that have since been renewed, or have taken another ticket, stay.");
+		kith_cli_say(c, "If the ticket belongs to a pool, revoke the pool to expel those too.");
+		kith_cli_say(c, t->is_heard_of ? "Expelled hosts keep the cluster key, so they can still "
+						 "read the identities in handshakes."
+					       : "The ticket was unknown here. If it was in use, the id "
+						 "is wrong: see kith authority list");
+	} else {
+		kith_loss_advise(c, t->impact, &t->mid, &t->cert);
+	}
+}
+
+static enum kith_exit print_json(struct kith_cli *c, bool is_ticket, const struct target *t,
+				 struct kith_value revoked)
+{
+	struct kith_value_walk walk = kith_value_walk(revoked);
+	char *advice = NULL;
+	size_t len;
+	struct kith_cli recorder = {.err = open_memstream(&advice, &len)};
+	struct kith_answer an;
+	struct kith_value value;
+	struct kith_bytes key;
+
+	if (recorder.err != NULL) {
+		advise(&recorder, is_ticket, t);
+		fclose(recorder.err);
+	}
+	kith_answer_init(&an, true);
+	while (kith_value_pair(&walk, &key, &value)) {
+		kith_write_keyn(&an.w, (const char *)key.p, key.len);
+		kith_write_value(&an.w, value);
+	}
+	kith_answer_text(&an, "advice", advice);
+	free(advice);
+	return kith_answer_print(&an, c);
+}
+
 static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket, const struct target *t,
 			   const struct kith_authority_file *authority)
 {
@@ -203,25 +253,20 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 	kith_reply_init(&r);
 	got = kith_revocation_enforce(c, authority, t->impact, &what, &r);
 	if (got == KITH_EXIT_YES && c->json) {
-		got = kith_answer_value(c, kith_reply_get(r.root, "revoked"));
+		got = print_json(c, is_ticket, t, kith_reply_get(r.root, "revoked"));
 	} else if (got == KITH_EXIT_YES && kith_change_is_none(&r)) {
 		kith_cli_say(c, "%s is already revoked; nothing changed", name);
 	} else if (got == KITH_EXIT_YES && t->is_pool) {
 		kith_cli_say(c, "pool %s is revoked with its tickets, and all its hosts are expelled.", name);
-		kith_cli_say(c, "They keep the cluster key, so replace it; see kith-admission(7).");
 	} else if (got == KITH_EXIT_YES && is_ticket) {
 		kith_cli_say(c, "ticket %s is revoked, and all hosts that it admitted are expelled.", name);
-		kith_cli_say(c, "Hosts that have since been renewed, or have taken another ticket, stay.");
-		kith_cli_say(c, "If the ticket belongs to a pool, revoke the pool to expel those too.");
-		kith_cli_say(c, t->is_heard_of ? "Expelled hosts keep the cluster key, so they can still "
-						 "read the identities in handshakes."
-					       : "The ticket was unknown here. If it was in use, the id "
-						 "is wrong: see kith authority list");
 	} else if (got == KITH_EXIT_YES) {
 		kith_cli_say(c, "%s (%s) is expelled permanently: each host refuses it once the revocation arrives.",
 			     kith_reply_text(&r, r.root, "revoked.name", name),
 			     kith_reply_text(&r, r.root, "revoked.id", "?"));
 	}
+	if (got == KITH_EXIT_YES && !(is_ticket && kith_change_is_none(&r)))
+		advise(c, is_ticket, t);
 	kith_reply_fini(&r);
 	return got;
 }
@@ -243,8 +288,6 @@ static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES)
 		got = send(c, a->operands[0], is_ticket, &t, &authority);
 	kith_authority_wipe(&authority);
-	if (got == KITH_EXIT_YES && !is_ticket)
-		kith_loss_advise(c, t.impact, &t.mid, &t.cert);
 	kith_impact_close(t.impact);
 	return got;
 }

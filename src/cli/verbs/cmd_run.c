@@ -420,5 +420,6 @@ const struct kith_verb kith_verb_run = {
 	.operands_min = 1,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_COMMAND,
+	.via = kith_via_refused,
 	.run = kith_cmd_run,
 };

@@ -226,5 +226,6 @@ const struct kith_verb kith_verb_start = {
 	.operands_min = 1,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_FILES,
+	.via = kith_via_refused,
 	.run = run_start,
 };

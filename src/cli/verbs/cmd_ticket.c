@@ -8,6 +8,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
+#include "cli/admission/current_key.h"
 #include "cli/admission/pool.h"
 #include "cli/common/answer.h"
 #include "cli/admission/vouch.h"
@@ -84,7 +85,12 @@ static void tell_expiry(struct kith_cli *c, const struct kith_vouching *v, bool 
 				  "the hosts that have joined."
 				: "Its hosts expire with it, unless they get\na later ticket. For "
 				  "hosts that stay, see POOLS in kith-admission(7).");
-	kith_cli_say(c, "Keep the file secret. On each host: kith join --ticket FILE; then remove it there.");
+	if (is_of_pool)
+		kith_cli_say(c, "Keep the file secret. A host joins at boot if it has the file as "
+				"/etc/kith/ticket.join.");
+	else
+		kith_cli_say(c, "Keep the file secret. On each host: kith join --ticket FILE; then remove it "
+				"there.");
 }
 
 /* The socket may belong to another cluster, which knows no signer on the ticket's path. */
@@ -176,6 +182,8 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got != KITH_EXIT_YES)
 		return got;
 	got = read_scope(c, a, &authority, &v);
+	if (got == KITH_EXIT_YES)
+		got = kith_current_key_check(c, &authority);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)

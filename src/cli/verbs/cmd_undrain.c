@@ -2,6 +2,7 @@
 /* kith undrain: puts drained services back in use. */
 #include "cli/verbs/verb.h"
 
+#include "cli/host/ssh.h"
 #include "cli/rpc/change.h"
 
 #include <inttypes.h>
@@ -202,7 +203,7 @@ static enum kith_exit repeat(struct undrain *u, enum kith_exit (*step)(struct un
 		is_unknown |= f->outcome != NULL && strcmp(f->outcome, "unknown") == 0;
 		if (is_unknown)
 			f->outcome = "unknown";
-		if (kith_now_ms() >= u->deadline_ms ||
+		if (kith_now_ms() >= u->deadline_ms || kith_ssh_is_lost(u->cli) ||
 		    (got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT && !f->is_stop &&
 		     (got != KITH_EXIT_NO || step != look)))
 			return got;

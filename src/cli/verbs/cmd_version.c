@@ -26,5 +26,6 @@ const struct kith_verb kith_verb_version = {
 	.args = "",
 	.synopsis = "print the version",
 	.help = "Prints the version, like --version. For the daemon's, use kithd --version.",
+	.via = kith_via_ignored,
 	.run = kith_cmd_version,
 };

@@ -3,6 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "base/text.h"
+#include "cli/host/ssh.h"
 #include "cli/rpc/ask.h"
 
 #include <stdlib.h>
@@ -43,7 +44,7 @@ struct found {
 	uint64_t index;   /* of the answer that told it */
 	uint64_t count;   /* of members, or of instances that may be used */
 	char state[32];   /* of the member; "" unknown */
-	char cause[160];  /* why kithd is not ready, if that is the obstacle; else "" */
+	char cause[160];  /* why kithd cannot tell, if that is the obstacle; else "" */
 };
 
 static enum kith_exit wrong(struct kith_cli *c, const char *text)
@@ -241,6 +242,15 @@ static void judge_ready(struct kith_reply *r, struct found *f)
 			 kith_reply_text(r, r->root, "sync.ready_message", "kithd has not joined yet"));
 }
 
+/* An answer is stale as a whole, so its first instance tells. */
+static bool is_stale(struct kith_reply *r)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "services"));
+	struct kith_value first;
+
+	return kith_value_next(&walk, &first) && kith_reply_bool(first, "stale", false);
+}
+
 static enum kith_exit look(struct kith_caller *k, const struct condition *cond, struct found *f)
 {
 	const bool is_json = k->cli->json;
@@ -265,6 +275,9 @@ static enum kith_exit look(struct kith_caller *k, const struct condition *cond, 
 		got = KITH_EXIT_YES;
 	} else if (got == KITH_EXIT_YES && cond->kind == READY) {
 		judge_ready(&r, f);
+	} else if (got == KITH_EXIT_YES && cond->kind == SERVICE && is_stale(&r)) {
+		snprintf(f->cause, sizeof(f->cause),
+			 "the answer is stale, because this host may have lost contact; see kith status");
 	} else if (got == KITH_EXIT_YES) {
 		f->count = kith_reply_uint(r.root, "total", kith_reply_uint(r.root, "members.alive", 0));
 		f->count = kith_reply_uint(r.root, "steady_total", f->count);
@@ -334,7 +347,7 @@ static enum kith_exit until(struct kith_cli *c, const struct condition *cond, in
 		if (got == KITH_EXIT_YES)
 			got = look_until(&k, cond, &l, f);
 		kith_caller_close(&k);
-		if (got != KITH_EXIT_UNREACHABLE || kith_now_ms() >= l.deadline_ms)
+		if (got != KITH_EXIT_UNREACHABLE || kith_ssh_is_lost(c) || kith_now_ms() >= l.deadline_ms)
 			break;
 		c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
 		nanosleep(&pause, NULL);
@@ -363,6 +376,8 @@ static enum kith_exit print_json(struct kith_cli *c, const struct condition *con
 		kith_write_key_u64(&an.w, "value", f->count);
 	else
 		kith_answer_text(&an, "value", *f->state != '\0' ? f->state : NULL);
+	if (*f->cause != '\0')
+		kith_answer_text(&an, "cause", f->cause);
 	return kith_answer_print(&an, c);
 }
 

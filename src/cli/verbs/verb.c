@@ -4,6 +4,18 @@
 
 #include <string.h>
 
+enum kith_via kith_via_ignored(const struct kith_args *a)
+{
+	(void)a;
+	return KITH_VIA_IGNORED;
+}
+
+enum kith_via kith_via_refused(const struct kith_args *a)
+{
+	(void)a;
+	return KITH_VIA_REFUSED;
+}
+
 const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, const char *name)
 {
 	for (size_t i = 0; verbs[i] != NULL; i++)

@@ -22,6 +22,14 @@ enum kith_operands {
 	KITH_OPERANDS_WORDS /* the `words` of the row */
 };
 
+/* What --via and KITH_VIA mean for a command. */
+enum kith_via {
+	KITH_VIA_USED,
+	KITH_VIA_NEEDLESS, /* both are accepted, but this form of the verb asks no kithd */
+	KITH_VIA_IGNORED,  /* the variable is ignored, and the flag refused */
+	KITH_VIA_REFUSED   /* the command acts on this host's files or programs */
+};
+
 struct kith_verb {
 	const char *group;    /* "look", "test", "change", "manage" */
 	const char *name;
@@ -32,6 +40,7 @@ struct kith_verb {
 	int operands_min, operands_max; /* max -1: any number */
 	enum kith_operands operands;
 	const char *words; /* blank-separated; or NULL */
+	enum kith_via (*via)(const struct kith_args *a); /* NULL: KITH_VIA_USED */
 	enum kith_exit (*run)(struct kith_cli *c, const struct kith_args *a);
 };
 
@@ -78,6 +87,7 @@ struct kith_verb {
 	X(key) \
 	X(issued) \
 	X(demo) \
+	X(remote) \
 	X(completion) \
 	X(help) \
 	X(version)
@@ -86,6 +96,8 @@ struct kith_verb {
 KITH_VERBS(X)
 #undef X
 
+enum kith_via kith_via_ignored(const struct kith_args *a);
+enum kith_via kith_via_refused(const struct kith_args *a);
 /* NULL: no such verb. */
 const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, const char *name);
 /* The verb that was probably meant, or NULL. */

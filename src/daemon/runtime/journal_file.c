@@ -16,6 +16,7 @@ enum { INSTANCES_MAX = 4096, LASTING_MAX_BYTES = 32 << 20 };
 /* Oldest first. */
 static const char *const names[] = {KITH_STATE_HISTORY_LONG_OLD, KITH_STATE_HISTORY_LONG,
 				    KITH_STATE_HISTORY_OLD, KITH_STATE_HISTORY};
+enum { LONG_FILES = 2 };
 
 /* A registered instance that matches the query, as digests. */
 struct instance {
@@ -147,6 +148,8 @@ static void collect_match(void *search, struct kith_bytes line, const struct kit
 {
 	struct kith_journal_search *s = search;
 
+	if (s->reach.oldest_unix_ms == 0)
+		s->reach.oldest_unix_ms = e->unix_ms;
 	if (!is_relevant(s, e) || e->unix_ms < s->query.from_unix_ms ||
 	    e->unix_ms > s->query.to_unix_ms)
 		return;
@@ -154,6 +157,16 @@ static void collect_match(void *search, struct kith_bytes line, const struct kit
 	s->total++;
 	if (++s->count > s->query.limit + s->query.limit / 4)
 		keep_newest(s);
+}
+
+/* The same for the entries that still have their churn. */
+static void collect_recent(void *search, struct kith_bytes line, const struct kith_history_entry *e)
+{
+	struct kith_journal_search *s = search;
+
+	if (s->reach.complete_unix_ms == 0)
+		s->reach.complete_unix_ms = e->unix_ms;
+	collect_match(search, line, e);
 }
 
 static void scan_lines(struct kith_bytes lines, kith_journal_visit_f *visit, void *ctx)
@@ -240,15 +253,21 @@ int kith_journal_append(const char *dir, size_t max_bytes, struct kith_buf *line
 	return error;
 }
 
-int kith_journal_scan(const char *dir, struct kith_bytes unwritten, kith_journal_visit_f *visit,
-		      void *ctx)
+static int scan_all(const char *dir, struct kith_bytes unwritten, kith_journal_visit_f *visit_long,
+		    kith_journal_visit_f *visit, void *ctx)
 {
 	int error = 0;
 
 	for (size_t i = 0; error == 0 && i < sizeof(names) / sizeof(*names); i++)
-		error = scan_file(dir, names[i], visit, ctx);
+		error = scan_file(dir, names[i], i < LONG_FILES ? visit_long : visit, ctx);
 	scan_lines(unwritten, visit, ctx);
 	return error;
+}
+
+int kith_journal_scan(const char *dir, struct kith_bytes unwritten, kith_journal_visit_f *visit,
+		      void *ctx)
+{
+	return scan_all(dir, unwritten, visit, visit, ctx);
 }
 
 int kith_journal_search(const char *dir, struct kith_bytes unwritten, struct kith_journal_search *s)
@@ -256,7 +275,8 @@ int kith_journal_search(const char *dir, struct kith_bytes unwritten, struct kit
 	int error;
 
 	kith_buf_init(&s->instances, &kith_alloc_libc, INSTANCES_MAX * sizeof(struct instance));
-	error = kith_journal_scan(dir, unwritten, collect_match, s);
+	s->reach = (struct kith_history_reach){0};
+	error = scan_all(dir, unwritten, collect_match, collect_recent, s);
 	keep_newest(s);
 	kith_buf_fini(&s->instances);
 	return s->lines.bad ? ENOMEM : error;

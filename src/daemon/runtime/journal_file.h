@@ -12,8 +12,9 @@
 
 struct kith_journal_search {
 	struct kith_history_query query;
-	struct kith_buf lines;	   /* the newest matches, oldest first */
-	uint64_t count, total;	   /* matches in `lines`, and in all */
+	struct kith_buf lines; /* the newest matches, oldest first */
+	uint64_t count, total; /* matches in `lines`, and in all */
+	struct kith_history_reach reach;
 	struct kith_buf instances; /* used during the search */
 };
 

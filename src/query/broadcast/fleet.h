@@ -2,8 +2,9 @@
 /*
  * query/broadcast/fleet.h: the call kith.fleet, which asks every member for its status.
  *
- * All calls that wait share one survey, and a pause separates two surveys. So clients that may only
- * read can neither flood the cluster nor use up this host's rate of queries.
+ * All calls that wait share one survey, and a pause separates two surveys. A client without
+ * full control gets the last result while that is recent, so it can neither flood the cluster nor
+ * use up this host's rate of queries.
  */
 #ifndef KITH_QUERY_BROADCAST_FLEET_H
 #define KITH_QUERY_BROADCAST_FLEET_H

@@ -82,7 +82,7 @@ void kith_native_query(struct kith_request *r)
 		return;
 	if (kith_expr_parse(&filter, &kith_filter_members, text, why) != 0)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see man kith-filter");
-	else if (kith_member_list_init(&list, r->s, is_target, &filter) != 0)
+	else if (kith_member_list_init(&list, r->s, NULL, is_target, &filter) != 0)
 		kith_reply_no_memory(r);
 	else if (list.count == 0)
 		kith_reply_refuse(r, KITH_CALL_NOT_FOUND,

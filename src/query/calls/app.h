@@ -37,6 +37,7 @@ bool kith_history_next_query(struct kith_app *s, struct kith_history_query *q);
 /* Answers a query with the newest of `total` matching lines, or with `error` unless that is NULL.
  */
 void kith_history_found(struct kith_app *s, struct kith_rpc_time t, uint64_t ticket,
-			struct kith_bytes lines, uint64_t total, const char *error);
+			struct kith_bytes lines, uint64_t total, struct kith_history_reach reach,
+			const char *error);
 
 #endif

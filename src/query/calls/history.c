@@ -113,8 +113,19 @@ static void write_entry(struct kith_writer *w, struct kith_bytes line)
 	kith_write_end(w);
 }
 
+/* Writes the time only if the query asks for a period that starts earlier. */
+static void write_reach(struct kith_request *r, const char *key, int64_t unix_ms)
+{
+	const struct kith_history_query *q = r->wait.data;
+	char when[KITH_WHEN_TEXT];
+
+	if (q->from_unix_ms != INT64_MIN && q->from_unix_ms < unix_ms)
+		kith_write_key_text(&r->w, key, kith_when_rfc3339(unix_ms, when));
+}
+
 void kith_history_found(struct kith_app *s, struct kith_rpc_time t, uint64_t ticket,
-			struct kith_bytes lines, uint64_t total, const char *error)
+			struct kith_bytes lines, uint64_t total, struct kith_history_reach reach,
+			const char *error)
 {
 	struct kith_request *r = kith_wait_next(s, NULL, &search);
 
@@ -130,6 +141,8 @@ void kith_history_found(struct kith_app *s, struct kith_rpc_time t, uint64_t tic
 			write_entry(&r->w, kith_history_take_line(&lines));
 		kith_write_end(&r->w);
 		kith_write_key_u64(&r->w, "total", total);
+		write_reach(r, "begins", reach.oldest_unix_ms);
+		write_reach(r, "churn_begins", reach.complete_unix_ms);
 	}
 	kith_reply_end(r);
 }

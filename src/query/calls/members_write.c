@@ -2,6 +2,7 @@
 /* MEMBER of query/codec/calls.h. */
 #include "base/time.h"
 #include "query/calls/native.h"
+#include "query/state/absence.h"
 
 static void write_rights(struct kith_writer *w, uint8_t rights)
 {
@@ -96,6 +97,8 @@ void kith_write_member(struct kith_request *r, const struct kith_member *m, bool
 	kith_write_key_unix(w, "certificate_not_after", m->certificate_not_after);
 	memcpy(issuer.b, m->issuer, sizeof(issuer.b));
 	kith_write_key_id(w, "issuer", &issuer);
+	if (m->status == KITH_STATUS_FAILED)
+		kith_write_key_text(w, "absence", kith_absence_word(kith_absence_of(r->s, m)));
 	if (is_whole)
 		write_rest(w, m, kith_node_renewal_pending(r->s->host.node, &m->mid));
 	kith_write_end(w);

@@ -34,8 +34,15 @@ void kith_native_ready(struct kith_request *r)
 
 struct wanted {
 	struct kith_expr filter;
+	struct kith_sieve sieve;
 	bool has_left_too;
 };
+
+static bool passes_filter(void *filter, const struct kith_member *m, const struct kith_offer *o)
+{
+	(void)o;
+	return kith_expr_matches(filter, m);
+}
 
 static bool is_wanted(const void *ctx, const struct kith_member *m)
 {
@@ -47,9 +54,14 @@ static bool is_wanted(const void *ctx, const struct kith_member *m)
 
 static int read_filter(struct kith_request *r, struct wanted *wanted, char why[KITH_EXPR_WHY_MAX])
 {
-	const int rc = kith_filter_read(&wanted->filter, &kith_filter_members,
-					kith_value_get(r->args, "filter"), why);
+	const struct kith_value texts = kith_value_get(r->args, "filter");
+	const int rc = kith_filter_read(&wanted->filter, &kith_filter_members, texts, why);
+	char whole[KITH_EXPR_TEXT_MAX + 2];
 
+	wanted->sieve = (struct kith_sieve){r->s->host.directory, passes_filter, &wanted->filter, NULL};
+	if (rc == 0)
+		kith_filter_sieve(&wanted->sieve, kith_bytes_of(""), &wanted->filter,
+				  kith_filter_join(texts, whole), r->s->t.now);
 	wanted->has_left_too = rc == 0 && kith_expr_asks(&wanted->filter, "state");
 	(void)kith_value_bool(kith_value_get(r->args, "all"), &wanted->has_left_too);
 	return rc;
@@ -145,7 +157,7 @@ void kith_native_members(struct kith_request *r)
 				  "kith.members: 'after' must be the 'next' of the previous page", "");
 	} else if (read_filter(r, &wanted, why) != 0) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
-	} else if (kith_member_list_init(&list, r->s, is_wanted, &wanted) != 0) {
+	} else if (kith_member_list_init(&list, r->s, &wanted.sieve, is_wanted, &wanted) != 0) {
 		kith_reply_no_memory(r);
 		kith_member_list_fini(&list);
 	} else {
@@ -219,12 +231,14 @@ static bool is_contested(const struct kith_node *node, const struct kith_member 
 void kith_native_member(struct kith_request *r)
 {
 	struct kith_member m;
+	bool is_sole;
 
 	if (!kith_native_find(r, "name", &m))
 		return;
+	is_sole = kith_directory_sole_member(r->s->host.directory, kith_bytes_of(m.name)) != NULL;
 	/* Over RPC the caller is about to sign. "kith revoke NAME" must not expel the holder when the
 	 * operator meant the newcomer. */
-	if (r->c != NULL && kith_member_name_matches(m.name, kith_arg_text(r, "name")) &&
+	if (!is_sole && r->c != NULL && kith_member_name_matches(m.name, kith_arg_text(r, "name")) &&
 	    is_contested(r->s->host.node, &m)) {
 		char message[KITH_NAME_MAX + 40];
 
@@ -236,7 +250,8 @@ void kith_native_member(struct kith_request *r)
 	kith_reply_ok(r);
 	kith_write_key(&r->w, "member");
 	kith_write_member(r, &m, true);
-	kith_write_key_namesakes(r, &m);
+	if (!is_sole)
+		kith_write_key_namesakes(r, &m);
 	kith_reply_end(r);
 }
 

@@ -31,6 +31,8 @@ void kith_native_renew(struct kith_request *r); /* native_renew.c */
 void kith_native_revoke(struct kith_request *r); /* and what else authorities say: native_trust.c */
 void kith_native_vouch(struct kith_request *r);
 void kith_native_authorities(struct kith_request *r);
+void kith_native_rotation(struct kith_request *r);
+void kith_native_rotate(struct kith_request *r);
 void kith_native_forget(struct kith_request *r);
 void kith_native_tags(struct kith_request *r);
 void kith_native_stats(struct kith_request *r);

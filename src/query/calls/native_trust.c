@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "query/calls/native.h"
 
+#include <kith/broadcast.h>
 #include <string.h>
 
 /* --- kith.revoke, kith.vouch ----------------------------------------------------------------- */
@@ -174,6 +175,20 @@ static void write_revocations(struct kith_request *r)
 	kith_write_end(&r->w);
 }
 
+static void write_cluster_keys(struct kith_request *r)
+{
+	uint8_t ids[KITH_CLUSTER_KEYS_MAX][KITH_KEY_ID_LEN];
+	const size_t count = kith_node_key_ids(r->s->host.node, ids);
+	char hex[2 * KITH_KEY_ID_LEN + 1];
+
+	kith_write_key_array(&r->w, "cluster_keys");
+	for (size_t i = 0; i < count; i++) {
+		kith_hex_write(ids[i], KITH_KEY_ID_LEN, hex);
+		kith_write_text(&r->w, hex);
+	}
+	kith_write_end(&r->w);
+}
+
 void kith_native_authorities(struct kith_request *r)
 {
 	struct kith_authority a;
@@ -185,5 +200,6 @@ void kith_native_authorities(struct kith_request *r)
 		write_authority(&r->w, &a);
 	kith_write_end(&r->w);
 	write_revocations(r);
+	write_cluster_keys(r);
 	kith_reply_end(r);
 }

@@ -440,6 +440,8 @@ static const struct kith_definition *find(struct kith_request *r, const char *hi
 }
 
 static const char list_hint[] = "kith services --all -v lists the ids";
+static const char drain_hint[] =
+	"kith services --all -v lists the ids; for another host, give --via HOST instead of an id";
 
 /* Like find(), but prefers or requires the caller's own registration, which may wait for the id. */
 static const struct kith_definition *find_own(struct kith_request *r, bool is_required)
@@ -521,7 +523,7 @@ void kith_services_drain(struct kith_request *r)
 		return;
 	if (kith_value_is(kith_value_get(r->args, "id"), KITH_TREE_TEXT)) {
 		own = kith_offers_of_process(offers, &who);
-		known = own != NULL ? own : find(r, list_hint);
+		known = own != NULL ? own : find(r, drain_hint);
 		if (known == NULL)
 			return;
 	} else if (!kith_services_may_change(r, NULL)) {

@@ -12,6 +12,7 @@
 #include "query/calls/native.h"
 
 void kith_services_list(struct kith_request *r); /* services_list.c */
+void kith_services_counts(struct kith_request *r); /* services_counts.c */
 void kith_services_pick(struct kith_request *r); /* services_pick.c */
 void kith_services_failover(struct kith_request *r); /* services_failover.c */
 void kith_services_failovers(struct kith_request *r);

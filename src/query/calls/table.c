@@ -34,7 +34,8 @@ const struct kith_call kith_calls[] = {
 	    HTTP(GET, "/version", "the versions of kithd, libkith and the protocol")),
 	ROW("status", LOOK, kith_native_status, OPEN_TO(READ),
 	    HTTP(GET, "/status", "health of this host and its cluster, with problems and hints")),
-	ROW("fleet", LOOK, kith_fleet_call, HTTP(GET, "/fleet", "asks every member for its status")),
+	ROW("fleet", LOOK, kith_fleet_call, OPEN_TO(READ),
+	    HTTP(GET, "/fleet", "asks every member for its status")),
 	ROW("ready", LOOK, kith_native_ready, OPEN_TO(READ),
 	    HTTP(GET, "/ready", "succeeds once this host knows enough to answer for the cluster")),
 	ROW("members", LOOK, kith_native_members, OPEN_TO(READ),
@@ -62,6 +63,8 @@ const struct kith_call kith_calls[] = {
 	    HTTP(GET, "/services", "instances of services"),
 	    ARGS(MAY("name", TEXT), MAY("filter", TEXTS), MAY("all", BOOL), MAY("near", BOOL),
 		 MAY("after", TEXT), MAY("limit", UINT), MAY("checkers", BOOL))),
+	ROW("counts", LOOK, kith_services_counts, OPEN_TO(READ), NEEDS_VIEW, ARGS(MAY("name", TEXT)),
+	    HTTP(GET, "/counts", "the number of instances of each service, and of usable ones")),
 	ROW("pick", LOOK, kith_services_pick, OPEN_TO(READ), NEEDS_VIEW,
 	    HTTP(GET, "/pick/:name", "the instances of a service that a key maps to"),
 	    ARGS(NEED("key", TEXT), NEED("name", TEXT), MAY("count", UINT), MAY("filter", TEXTS))),
@@ -118,6 +121,10 @@ const struct kith_call kith_calls[] = {
 		 MAY("for_ms", UINT))),
 	ROW("reload", CHANGE, kith_native_reload, HTTP(POST, "/reload", "reloads the configuration")),
 	ROW("stop", CHANGE, kith_native_stop, HTTP(POST, "/stop", "stops kithd without leaving")),
+
+	/* kith key rotate uses these. They have no route, because HTTP would expose the key. */
+	ROW("rotation", LOOK, kith_native_rotation, NEEDS_VIEW),
+	ROW("rotate", CHANGE, kith_native_rotate, ARGS(NEED("announcement", BYTES), NEED("key", BYTES))),
 
 	/* These need a connection. */
 	ROW("idempotency", LOOK, kith_change_set_key, OPEN_TO(APP), ARGS(NEED("key", TEXT))),

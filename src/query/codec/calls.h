@@ -59,7 +59,7 @@
  *	MEMBER: {"name","id","state" (kith_status_name),"self":bool,"zone","addrs":[text],"rtt_us"|null,
  *		"coordinate"|null: {"at_us":[4 numbers],"height_us"} (the round trip of two members is the
  *		distance between them and both heights),"seen_age_ms"|null (a packet of it),
- *		"since" (of the state),"state_age_ms",
+ *		"absence" (of a failed member: query/state/absence.h),"since" (of the state),"state_age_ms",
  *		"quarantined_ms"|null (so long still, if it keeps still),"epoch","seq","version",
  *		"tags":{text:text},"certificate_not_after","issuer" (id of the authority that signed it)}
  *
@@ -162,6 +162,8 @@
  *	"reported": SERVICE
  *	error not_found, ambiguous; refused: the table of breakers is full
  *
+ * kith.counts       {"name": a glob}; kith-api(7) has the reply
+ *
  * kith.pick         {"key": text, "name": of a service, "count":1..16 (default 1), "filter":[text]}
  *	Which of its usable instances the key belongs to: by weight, and the same on every host that sees
  *	the same instances; when one goes, only its keys move. For a moment two hosts may see others.
@@ -256,12 +258,21 @@
  *	As kith.revoke, of an authority that vouches for another or for a ticket.
  *	"vouched": true
  *
+ * kith.rotation  {}
+ *	"announcement": this host's, in hex, or ""; its "number"; "revocations": a checksum;
+ *	"may_be_cut_off";
+ *	"confirmed", "waiting", "ahead", "absent", "too_old": {"names": the first 100, "count"}
+ *
+ * kith.rotate  {"announcement","key": its newest cluster key}
+ *	As kith.rotation. The step is on disk once this host is among the confirmed members.
+ *
  * kith.authorities  {"by": id}
  *	Who vouches for one comes before it; a key for which two do comes twice.
  *	"authorities": [{"id","key","by"|null (configured),"kind" configured|authority|renewer|ticket,
  *	"vouches","revokes","retired","heir"|null,"members"; unless configured also "names","zone",
  *	"services","live_max"|null,"until","vouching": as it was signed, in hex}]
  *	"revocations": [{"id","until_s": unix seconds}] that the authority `by` has signed; none without it
+ *	"cluster_keys": [id] that this host accepts; it sends with the first
  *
  * kith.event        {"name", "payload": bytes, "filter": text, "coalesce"}
  *	"id", "ltime"; error too_big, not_found (no member matches), refused (rate limit)
@@ -478,6 +489,8 @@ enum kith_call_seed {
 	X(NO_TCP, "tcp_blocked", \
 	  "it answers, but TCP connections fail: a firewall blocks TCP, or many packets are lost", \
 	  "allow TCP to its port PORT, and back to this host's; kith ping NODE tests the way there") \
+	X(TOO_OLD, "too_old", "it is too old for pools, so it refuses this host", \
+	  "upgrade kith on that host") \
 	X(SHUT_DOWN, "shut_down", "its host announced a shutdown, and has not come back", \
 	  "start that host; if it is gone for good: kith forget NODE --everywhere") \
 	X(NOT_RESTARTED, "not_restarted", "its kithd announced a restart, and has not come back", \

@@ -22,7 +22,8 @@
 	X(outcome) /* this field and the next ones describe a change */                            \
 	X(interface)                                                                               \
 	X(uid)                                                                                     \
-	X(address)
+	X(address)                                                                                 \
+	X(sudo_user)
 
 enum {
 	KITH_HISTORY_FIELD_BYTES = 255, /* longer texts are cut */
@@ -42,6 +43,12 @@ struct kith_history_query {
 	char name[KITH_HISTORY_FIELD_BYTES + 1]; /* a glob for node, service or id */
 	int64_t from_unix_ms, to_unix_ms;
 	uint32_t limit; /* of the newest matches */
+};
+
+/* How far the history reaches back. 0: it is empty. */
+struct kith_history_reach {
+	int64_t oldest_unix_ms;
+	int64_t complete_unix_ms; /* the churn before this time has been dropped */
 };
 
 /* Returns the length with the newline. Control characters become blanks. */

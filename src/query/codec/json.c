@@ -300,35 +300,6 @@ void kith_write_value(struct kith_writer *w, struct kith_value v)
 	}
 }
 
-int kith_json_from_msgpack(const uint8_t *p, size_t len, struct kith_buf *out)
-{
-	struct kith_tree_limits limits = {.len = len + 1, .tokens = UINT32_MAX - 1,
-					.depth = KITH_TREE_DEPTH};
-	struct kith_tree *tree = kith_tree_new(out->alloc);
-	size_t before = out->len;
-	struct kith_writer w;
-	int rc;
-
-	if (tree == NULL)
-		return KITH_ENOMEM;
-	/* No value is shorter than a byte, so the tokens follow the length. */
-	if (len < limits.tokens)
-		limits.tokens = (uint32_t)len + 1;
-	kith_tree_start(tree, &limits);
-	rc = kith_tree_feed(tree, p, len);
-	if (rc == 0 || (rc == 1 && kith_tree_used(tree) != len)) {
-		rc = KITH_EMALFORMED;
-	} else if (rc == 1) {
-		kith_write_init(&w, &kith_form_json, out);
-		kith_write_value(&w, kith_tree_root(tree));
-		rc = kith_write_done(&w) ? 0 : KITH_ENOMEM;
-		if (rc != 0)
-			kith_buf_cut(out, before);
-	}
-	kith_tree_free(&tree);
-	return rc;
-}
-
 /* --- indentation ----------------------------------------------------------------------------- */
 
 static void break_line(struct kith_buf *out, unsigned depth)

@@ -16,9 +16,6 @@ extern const struct kith_form kith_form_json;
 
 /* Writes a parsed value in the form of `w`: from the RPC's reply to the document of --json. */
 void kith_write_value(struct kith_writer *w, struct kith_value v);
-/* One whole msgpack value at `p` as JSON at the end of `out`. KITH_EMALFORMED (or bytes left
- * over), KITH_ETOOBIG, KITH_ENOMEM; then `out` is as it was. */
-KITH_MUST_USE int kith_json_from_msgpack(const uint8_t *p, size_t len, struct kith_buf *out);
 /* Appends a document that kith_form_json wrote to `out`, with one indented item a line. */
 void kith_json_indent(struct kith_bytes json, struct kith_buf *out);
 

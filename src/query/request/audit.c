@@ -106,6 +106,7 @@ void kith_audit_end(struct kith_request *r, unsigned status)
 	if (r->caller.has_uid) {
 		kith_text_u64(&t, r->caller.uid);
 		e.uid = caller;
+		e.sudo_user = r->caller.sudo_user;
 	} else if (r->caller.addr.family != 0) {
 		kith_text_addr(&t, &r->caller.addr);
 		e.address = caller;

@@ -145,6 +145,9 @@ struct kith_offer_range kith_directory_offers(const struct kith_directory *d, st
 struct kith_member_index kith_directory_index(const struct kith_directory *d, const struct kith_member *m);
 /* The member that holds a name, in any letter case. NULL: there is none. */
 const struct kith_member *kith_directory_member(const struct kith_directory *d, struct kith_bytes name);
+/* The same, but NULL if another member has the name too, or if the directory is not current. */
+const struct kith_member *kith_directory_sole_member(const struct kith_directory *d,
+						     struct kith_bytes name);
 /* The member that lists this address, whatever its port; several rank as for a name. Or NULL. */
 const struct kith_member *kith_directory_member_at(const struct kith_directory *d, struct kith_addr addr);
 /* Returns whether the answers hold an instance of this member of the directory. */
@@ -152,6 +155,7 @@ bool kith_directory_is_serving(const struct kith_directory *d, const struct kith
 /* Whether a member is in this zone, written in any letter case. */
 bool kith_directory_has_zone(const struct kith_directory *d, struct kith_bytes zone);
 
+bool kith_directory_has_namesakes(const struct kith_directory *d);
 /* Counts the live members whose name another member holds. `first` may be NULL. */
 uint32_t kith_directory_displaced(const struct kith_directory *d, const struct kith_member **first);
 /* Returns whether the member has failed, and a live member with a newer certificate holds its name.

@@ -356,6 +356,15 @@ const struct kith_member *kith_directory_member(const struct kith_directory *d,
 	return item != NULL ? member_of(item) : NULL;
 }
 
+const struct kith_member *kith_directory_sole_member(const struct kith_directory *d,
+						     struct kith_bytes name)
+{
+	const struct kith_member *m =
+		kith_directory_is_current(d) ? kith_directory_member(d, name) : NULL;
+
+	return m != NULL && ((const struct kith_listed_member *)m)->name->users == 1 ? m : NULL;
+}
+
 const struct kith_member *kith_directory_member_at(const struct kith_directory *d,
 						   struct kith_addr addr)
 {

@@ -209,11 +209,16 @@ uint32_t kith_directory_place(const struct kith_member *m)
 	return tenure_of(m)->place;
 }
 
+bool kith_directory_has_namesakes(const struct kith_directory *d)
+{
+	return kith_ranked_count(d->sets.member_names) != d->member_count;
+}
+
 uint32_t kith_directory_displaced(const struct kith_directory *d, const struct kith_member **first)
 {
 	uint32_t count = 0;
 
-	if (kith_ranked_count(d->sets.member_names) == d->member_count)
+	if (!kith_directory_has_namesakes(d))
 		return 0;
 	for (uint32_t i = 0; i < d->member_count; i++) {
 		const struct kith_member *m = kith_directory_by_name(d, i);

@@ -14,14 +14,48 @@ static bool next_delegation(const struct kith_node *node, const uint8_t *id, uin
 	return false;
 }
 
-/* Every delegation must agree, because a delegate could publish another's key as a pool. */
+/* Replaces the id with that of its only parent. Of two parents, one may have adopted the key. */
+static bool ascend(const struct kith_node *node, uint8_t *id)
+{
+	uint8_t parent[ID_LEN] = {0};
+	struct kith_authority a;
+	bool found = false;
+
+	for (uint32_t cursor = 0; next_delegation(node, id, &cursor, &a); found = true) {
+		if (a.is_configured || (found && memcmp(parent, a.voucher, ID_LEN) != 0))
+			return false;
+		memcpy(parent, a.voucher, ID_LEN);
+	}
+	memcpy(id, parent, ID_LEN);
+	return found;
+}
+
+/* Returns whether a key above `delegate` has made `id` a pool. */
+static bool is_pool_from_above(const struct kith_node *node, const uint8_t *id,
+			       const uint8_t *delegate)
+{
+	struct kith_authority a;
+	uint8_t above[ID_LEN];
+
+	memcpy(above, delegate, ID_LEN);
+	for (int keys = 1; keys < CHAIN_KEYS_MAX && ascend(node, above); keys++)
+		for (uint32_t cursor = 0; next_delegation(node, id, &cursor, &a);)
+			if (a.scope.flags == KITH_VOUCH_POOL &&
+			    memcmp(a.voucher, above, ID_LEN) == 0)
+				return true;
+	return false;
+}
+
+/* A delegate could publish another's key as a pool, or a pool's key as something else. So all
+ * delegations must agree, except those that a higher one overrules. */
 static bool is_pool(const struct kith_node *node, const uint8_t *id)
 {
 	struct kith_authority a;
 	bool found = false;
 
 	for (uint32_t cursor = 0; next_delegation(node, id, &cursor, &a); found = true)
-		if (a.scope.flags != KITH_VOUCH_POOL)
+		if (a.scope.flags != KITH_VOUCH_POOL &&
+		    (a.is_configured || !is_pool_from_above(node, id, a.voucher)))
 			return false;
 	return found;
 }
@@ -50,22 +84,6 @@ bool kith_signer_acts_for(const struct kith_node *node, const uint8_t signer[16]
 		    (a.scope.flags == 0 || is_pool(node, principal)))
 			return true;
 	return false;
-}
-
-/* Replaces the id with that of its only parent. Of two parents, one may have adopted the key. */
-static bool ascend(const struct kith_node *node, uint8_t *id)
-{
-	uint8_t parent[ID_LEN] = {0};
-	struct kith_authority a;
-	bool found = false;
-
-	for (uint32_t cursor = 0; next_delegation(node, id, &cursor, &a); found = true) {
-		if (a.is_configured || (found && memcmp(parent, a.voucher, ID_LEN) != 0))
-			return false;
-		memcpy(parent, a.voucher, ID_LEN);
-	}
-	memcpy(id, parent, ID_LEN);
-	return found;
 }
 
 bool kith_signer_covers(const struct kith_node *node, const uint8_t signer[16],

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/diagnosis.h"
 
+#include "query/services/signers.h"
 #include "query/state/expiry.h"
 #include "query/state/members.h"
 
@@ -87,9 +88,21 @@ bool kith_has_rival(const struct kith_node *node)
 	return kith_symptom_count(node, &self, KITH_SYMPTOM_DUPLICATE) > 0;
 }
 
+bool kith_member_refuses_own_pool(const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_member self;
+
+	if (m->proto_max >= KITH_PROTOCOL_POOLS)
+		return false;
+	kith_node_self(node, &self);
+	return kith_member_is_of_pool(node, &self);
+}
+
 static enum kith_call_verdict verdict_alive(const struct kith_node *node,
 					    const struct kith_member *m)
 {
+	if (kith_member_refuses_own_pool(node, m))
+		return KITH_CALL_VERDICT_TOO_OLD;
 	if (m->disputed)
 		return KITH_CALL_VERDICT_DISPUTED;
 	if (m->indirect)
@@ -198,7 +211,9 @@ const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_
 	const char *hint = d->hint, *place;
 	struct kith_text t;
 
-	if (is_replaced(node, m))
+	if (d == &all[KITH_CALL_VERDICT_SHUT_DOWN] && kith_signer_is_ticket(node, m->issuer))
+		hint = ""; /* a departure needs no cure */
+	else if (is_replaced(node, m))
 		hint = "a live member has the same name; if the host was reinstalled: "
 		       "kith forget NODE --everywhere";
 	kith_text_init(&t, out, KITH_HINT_TEXT);
@@ -218,24 +233,7 @@ const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_
 	return out;
 }
 
-bool kith_member_is_offline(const struct kith_app *s, const struct kith_member *m)
+bool kith_diagnosis_is_stop(const struct kith_diagnosis *d)
 {
-	const struct kith_diagnosis *d;
-
-	if (m->status != KITH_STATUS_FAILED || m->back_s == 0)
-		return false;
-	d = kith_diagnose(s, m);
 	return d == &all[KITH_CALL_VERDICT_SHUT_DOWN] || d == &all[KITH_CALL_VERDICT_NOT_RESTARTED];
-}
-
-uint32_t kith_members_offline(const struct kith_app *s, bool with_shutdowns)
-{
-	uint32_t count = 0;
-	struct kith_member m;
-	struct kith_view v;
-
-	kith_node_view(s->host.node, &v);
-	for (uint32_t cursor = 0; v.failed > 0 && kith_node_members(s->host.node, &cursor, &m);)
-		count += kith_member_is_offline(s, &m) && (with_shutdowns || !m.shutdown);
-	return count;
 }

@@ -22,10 +22,11 @@ const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_
 /* Returns how often in a row the node has seen this symptom with m. */
 uint32_t kith_symptom_count(const struct kith_node *node, const struct kith_member *m,
 			    enum kith_symptom_kind kind);
-/* Returns whether m is failed only because it announced a stop, and has not come back. */
-bool kith_member_is_offline(const struct kith_app *s, const struct kith_member *m);
+/* Returns whether the cause is an announced restart or shutdown. */
+bool kith_diagnosis_is_stop(const struct kith_diagnosis *d);
+/* Returns whether this host belongs to a pool, and m is too old to accept it. */
+bool kith_member_refuses_own_pool(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether a second process has run under this host's identity in the last seconds. */
 bool kith_has_rival(const struct kith_node *node);
-uint32_t kith_members_offline(const struct kith_app *s, bool with_shutdowns);
 
 #endif

@@ -325,6 +325,8 @@ void kith_filter_sieve(struct kith_sieve *sieve, struct kith_bytes name, const s
 {
 	const struct kith_directory *d = sieve->directory;
 	const bool is_glob = kith_filter_is_glob(name), has_filter = filter != NULL && filter->count > 0;
+	const bool is_members = has_filter && filter->fields == &kith_filter_members;
+	const uint32_t all = is_members ? d->member_count : d->offer_count;
 	char key[2 * KITH_EXPR_TEXT_MAX];
 	struct kith_text t;
 
@@ -335,10 +337,10 @@ void kith_filter_sieve(struct kith_sieve *sieve, struct kith_bytes name, const s
 		return;
 	kith_text_init(&t, key, sizeof(key));
 	kith_text_hex(&t, name.p, name.len);
-	kith_text_str(&t, ":");
+	kith_text_str(&t, is_members ? "members:" : ":");
 	kith_text_hex(&t, filter_text.p, filter_text.len);
 	/* The filter reads an instance's host from the node, which must not be ahead of the directory. */
 	if (!t.cut && kith_directory_is_current(d))
 		kith_sieve_open(sieve, (struct kith_bytes){(const uint8_t *)key, t.len},
-				is_glob ? d->offer_count : kith_directory_offers(d, name).count, now);
+				is_glob ? all : kith_directory_offers(d, name).count, now);
 }

@@ -41,8 +41,8 @@ bool kith_filter_asks_unusable(const struct kith_expr *e);
 struct kith_bytes kith_filter_join(struct kith_value texts, char whole[KITH_EXPR_TEXT_MAX + 2]);
 /* Returns whether a query's name can match several services. The empty name matches all. */
 bool kith_filter_is_glob(struct kith_bytes name);
-/* Opens the sieve of a query for instances, unless the filter reads values that change without a change
- * of the instance. The sieve must keep exactly the matches of the name and the filter. */
+/* Opens the sieve of a query for instances or members, unless the filter reads values that change without a
+ * change of the entry. The sieve must keep exactly the matches of the name and the filter. */
 void kith_filter_sieve(struct kith_sieve *sieve, struct kith_bytes name, const struct kith_expr *filter,
 		       struct kith_bytes filter_text, kith_us now);
 

@@ -213,6 +213,9 @@ static void record_member(struct kith_app *s, const struct kith_event *e)
 	if ((e->kind == KITH_EVENT_SUSPECT || e->kind == KITH_EVENT_FAILED) &&
 	    kith_node_member(s->host.node, &e->mid, &m) == 0 && m.status == e->to)
 		entry.reason = kith_diagnose(s, &m)->text;
+	if (e->kind == KITH_EVENT_RESTARTING && kith_node_member(s->host.node, &e->mid, &m) == 0 &&
+	    m.shutdown)
+		entry.reason = "its host announced a shutdown or a reboot";
 	kith_history_add(s, entry);
 }
 

@@ -46,8 +46,9 @@ struct kith_rpc_caller {
 	bool has_uid;
 	uint32_t uid;
 	struct kith_addr addr;
-	uint32_t pid; /* 0: unknown, as over TCP or from another pid namespace */
-	int fd;	      /* the unix socket, if has_uid; only the host uses it */
+	uint32_t pid;	    /* 0: unknown, as over TCP or from another pid namespace */
+	int fd;		    /* the unix socket, if has_uid; only the host uses it */
+	char sudo_user[64]; /* as a client of root reports it; or "" */
 };
 
 /* What the host puts on disk when it is asked to. */

@@ -20,14 +20,27 @@ static int by_name(const void *a, const void *b)
 	return order != 0 ? order : memcmp(x->mid.b, y->mid.b, sizeof(x->mid.b));
 }
 
+static bool next_member(const struct kith_app *s, const struct kith_sieve *sieve, uint32_t *cursor,
+			struct kith_member *m)
+{
+	const struct kith_directory *d = s->host.directory;
+
+	if (sieve == NULL || sieve->slot == NULL)
+		return kith_node_members(s->host.node, cursor, m);
+	while ((*cursor = kith_sieve_member(sieve, *cursor)) < d->member_count)
+		if (kith_node_member(s->host.node, &kith_directory_by_name(d, (*cursor)++)->mid, m) == 0)
+			return true;
+	return false;
+}
+
 int kith_member_list_init(struct kith_member_list *list, const struct kith_app *s,
-			  kith_member_judge judge, const void *ctx)
+			  const struct kith_sieve *sieve, kith_member_judge judge, const void *ctx)
 {
 	struct kith_member m;
 	uint32_t cursor = 0;
 
 	*list = (struct kith_member_list){.alloc = &s->host.alloc};
-	while (kith_node_members(s->host.node, &cursor, &m)) {
+	while (next_member(s, sieve, &cursor, &m)) {
 		void *refs = list->refs;
 
 		if (judge != NULL && !judge(ctx, &m))
@@ -130,9 +143,13 @@ static int find_by_id(const struct kith_node *node, struct kith_bytes text, stru
 
 int kith_member_find(const struct kith_app *s, struct kith_bytes text, struct kith_member *m)
 {
-	const int rc = find_by_name(s->host.node, text, false, m);
+	const struct kith_member *sole = kith_directory_sole_member(s->host.directory, text);
 	const struct kith_member *holder = NULL;
+	int rc;
 
+	if (sole != NULL && kith_member_name_matches(sole->name, text))
+		return kith_node_member(s->host.node, &sole->mid, m);
+	rc = find_by_name(s->host.node, text, false, m);
 	if (rc == KITH_EFULL && m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT &&
 	    kith_directory_update(s->host.directory) == 0)
 		holder = kith_directory_member(s->host.directory, text);

@@ -24,10 +24,10 @@ struct kith_member_list {
 
 typedef bool (*kith_member_judge)(const void *ctx, const struct kith_member *m);
 
-/* KITH_ENOMEM. The list needs kith_member_list_fini() either way. */
+/* The sieve may be NULL. KITH_ENOMEM. The list needs kith_member_list_fini() either way. */
 KITH_MUST_USE int kith_member_list_init(struct kith_member_list *list,
-					const struct kith_app *s, kith_member_judge judge,
-					const void *ctx);
+					const struct kith_app *s, const struct kith_sieve *sieve,
+					kith_member_judge judge, const void *ctx);
 void kith_member_list_fini(struct kith_member_list *list);
 
 /* By id, by name, or by the first 4 or more digits of an id. A shared name means its live holder, or

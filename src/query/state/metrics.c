@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "query/codec/when.h"
 #include "query/services/grade.h"
-#include "query/state/diagnosis.h"
 #include "query/state/members.h"
 #include "query/state/problems.h"
 
@@ -14,12 +13,11 @@
 /* One value each. Columns: name without "kith_", meaning, where it comes from. */
 #define METRICS(X) \
 	X(members_quarantined, "members in quarantine", m->state.view.quarantined) \
-	X(members_offline, "failed members that announced a stop or a shutdown", \
-	  kith_members_offline(m->s, true)) \
+	X(members_offline, "failed members that announced a stop or a shutdown", m->state.announced) \
 	X(members_replaced, "crashed members whose name a newer member has taken", \
-	  m->state.offline - kith_members_offline(m->s, true)) \
+	  m->state.view.failed - m->state.absent[KITH_ABSENCE_FAILED] - m->state.announced) \
 	X(members_not_restarted, "offline members that announced a restart, not a shutdown", \
-	  kith_members_offline(m->s, false)) \
+	  m->state.announced_restarts) \
 	X(members_name_conflicts, "live members whose name another member holds", \
 	  kith_directory_displaced(m->s->host.directory, NULL)) \
 	X(members_max, "capacity of the member table", m->state.view.max_members) \
@@ -49,6 +47,7 @@
 	X(node_info, "name, zone and cluster of this host; always 1") \
 	X(problems, "the problems that kith status lists, by code and severity") \
 	X(members, "members by state, this host included") \
+	X(members_absent, "failed members by the reason of their absence; failed and overdue are faults") \
 	X(services, "services of the whole cluster by state, as seen from here") \
 	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
@@ -391,6 +390,13 @@ static void members(struct scrape *m, const char *name)
 #define X(upper, lower, help) of_state(m, name, #lower, m->state.view.lower);
 	KITH_STATUSES(X)
 #undef X
+}
+
+static void members_absent(struct scrape *m, const char *name)
+{
+	for (enum kith_absence a = KITH_ABSENCE_FAILED; a < KITH_ABSENCE_COUNT; a++)
+		sample(m, name, &(struct label){"reason", kith_bytes_of(kith_absence_word(a))}, 1,
+		       m->state.absent[a]);
 }
 
 enum service_state {

@@ -4,6 +4,7 @@
  *
  * Columns: name, stable code, severity, hint. A FAULT makes the host degraded, and a NOTE does not.
  * A report may lower a fault to a note, and must bring its own hint if the row has none.
+ * If all hosts report the same problem, list it in kith_problem_is_shared() too.
  */
 #ifndef KITH_QUERY_STATE_PROBLEM_IDS_H
 #define KITH_QUERY_STATE_PROBLEM_IDS_H
@@ -48,7 +49,9 @@
 	X(HOST_DRAINED, "host_drained", NOTE, "kith undrain")                                      \
 	X(ISOLATED, "isolated", FAULT, "kith members state=failed")                                \
 	X(KEY_REFUSED, "key_refused", FAULT,                                                       \
-	  "install the current key: kith key add FILE, then kith key add --first FILE")            \
+	  "repeat its admission, or install the current key: kith key add FILE, then kith key "    \
+	  "add --first FILE")                                                                      \
+	X(KEYS_DIFFER, "keys_differ", FAULT, "")                                                   \
 	X(LIMIT_REACHED, "limit_reached", NOTE, "")                                                \
 	X(MEMBER_CERTIFICATE_EXPIRED, "member_certificate_expired", FAULT, "kith status --all")    \
 	X(MEMBER_CLOCK, "member_clock", FAULT,                                                     \
@@ -63,8 +66,11 @@
 	  "compare the versions: kith members -v; if they match, that host is faulty or "          \
 	  "compromised")                                                                           \
 	X(MEMBER_OFFLINE, "member_offline", NOTE, "kith members state=failed")                     \
+	X(MEMBER_OVERDUE, "member_overdue", FAULT, "")                                             \
 	X(MEMBER_QUARANTINED, "member_quarantined", FAULT, "")                                     \
 	X(MEMBER_REPLACED, "member_replaced", NOTE, "")                                            \
+	X(MEMBER_TOO_OLD, "member_too_old", FAULT, "upgrade kith on that host")                    \
+	X(MEMBERS_DEPARTED, "members_departed", NOTE, "kith members state=failed")                 \
 	X(MEMBERS_FAILED, "members_failed", FAULT, "kith members state=failed")                    \
 	X(NAMES_SHARED, "names_shared", FAULT, "")                                                 \
 	X(NOT_MEMBER, "not_member", NOTE, "on that host: systemctl restart kithd")                 \
@@ -78,6 +84,8 @@
 	X(RENEWER_MISSING, "renewer_missing", NOTE,                                                \
 	  "install a renewer of the authority that admitted it; see kith-admission(7)")            \
 	X(RESTART_NEEDED, "restart_needed", NOTE, "kith config check && systemctl restart kithd")  \
+	X(ROTATION_UNFINISHED, "rotation_unfinished", NOTE,                                        \
+	  "if the command has ended, repeat it with the same options: kith key rotate")            \
 	X(SEED_FAILED, "seed_failed", FAULT, "")                                                   \
 	X(SEED_UNRESOLVED, "seed_unresolved", FAULT,                                               \
 	  "check the name and /etc/resolv.conf; kithd keeps trying")                               \

@@ -21,6 +21,33 @@ const char *kith_problem_code(enum kith_problem_id id)
 	return rows[id].code;
 }
 
+bool kith_problem_is_shared(enum kith_problem_id id)
+{
+	switch (id) {
+	case KITH_PROBLEM_AUTHORITY_EXPIRES:
+	case KITH_PROBLEM_CERTIFICATES_END:
+	case KITH_PROBLEM_MEMBER_CERTIFICATE_EXPIRED:
+	case KITH_PROBLEM_MEMBER_CLOCK:
+	case KITH_PROBLEM_MEMBER_DUPLICATE:
+	case KITH_PROBLEM_MEMBER_EXPIRED:
+	case KITH_PROBLEM_MEMBER_FAILED:
+	case KITH_PROBLEM_MEMBER_OFFLINE:
+	case KITH_PROBLEM_MEMBER_OVERDUE:
+	case KITH_PROBLEM_MEMBER_QUARANTINED:
+	case KITH_PROBLEM_MEMBER_REPLACED:
+	case KITH_PROBLEM_MEMBER_TOO_OLD:
+	case KITH_PROBLEM_MEMBERS_DEPARTED:
+	case KITH_PROBLEM_MEMBERS_FAILED:
+	case KITH_PROBLEM_NAMES_SHARED:
+	case KITH_PROBLEM_RENEWAL_OVERDUE:
+	case KITH_PROBLEM_RENEWER_MISSING:
+	case KITH_PROBLEM_SERVICE_UNAVAILABLE:
+		return true;
+	default:
+		return false;
+	}
+}
+
 void kith_problem(struct kith_condition *s, struct kith_problem p, const char *format, ...)
 {
 	char message[1024];

@@ -9,12 +9,12 @@
 #include "query/state/diagnosis.h"
 #include "query/state/members.h"
 
+#include <kith/rotation.h>
 #include <stdio.h>
 #include <string.h>
 
 enum {
 	DAY_S = 86400,
-	SHORT_LIFE_PART = 4,        /* an expiry is no problem before this part of the lifetime is left */
 	HANGUPS = 2,     /* in a row: one may be a peer that was stopping */
 	DEAF_S = 15      /* without a datagram */
 };
@@ -38,14 +38,22 @@ static bool ends_within(const struct kith_condition *s, const struct kith_member
 	if (left < 0 || left >= days * DAY_S ||
 	    kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0)
 		return left < days * DAY_S;
-	return left < kith_lifetime_s(c.serial, c.not_after, s->app->t.unix_ms / 1000) / SHORT_LIFE_PART;
+	return left < kith_lifetime_s(c.serial, c.not_after, s->app->t.unix_ms / 1000) /
+			      KITH_LIFETIME_LAST_PART;
 }
 
-bool kith_is_absence_expected(const struct kith_app *app, const struct kith_member *m)
+static void count_member(struct kith_condition *s, const struct kith_member *m)
 {
-	return m->status == KITH_STATUS_FAILED &&
-	       (kith_member_is_offline(app, m) ||
-		kith_directory_has_successor(app->host.directory, &m->mid));
+	const enum kith_absence absence = kith_absence_of(s->app, m);
+
+	s->absent[absence]++;
+	if (absence == KITH_ABSENCE_DEPARTED || kith_absence_is_announced(s->app, m)) {
+		s->announced++;
+		s->announced_restarts += !m->shutdown;
+	}
+	s->has_old_member |= m->proto_max < KITH_PROTOCOL_POOLS;
+	s->ending += !m->self && m->status != KITH_STATUS_LEFT && absence != KITH_ABSENCE_DEPARTED &&
+		     left_s(s, m) >= 0 && ends_within(s, m, CERTIFICATE_NOTE_DAYS);
 }
 
 void kith_condition_look(struct kith_condition *s, struct kith_app *app)
@@ -59,6 +67,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 	/* Without memory it is the former one. */
 	(void)!kith_directory_follow(app->host.directory, app->t.now);
 	kith_node_view(node, &s->view);
+	s->view.isolated = kith_absence_is_isolation(app, &s->view);
 	kith_node_self(node, &s->self);
 	kith_node_stats(node, &s->stats);
 	kith_node_feedback(node, &s->feedback);
@@ -75,9 +84,7 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 		if (!m.self && m.heard != KITH_NEVER &&
 		    (s->heard == KITH_NEVER || m.heard > s->heard))
 			s->heard = m.heard;
-		s->offline += kith_is_absence_expected(app, &m);
-		s->ending += !m.self && m.status != KITH_STATUS_LEFT && left_s(s, &m) >= 0 &&
-			     ends_within(s, &m, CERTIFICATE_NOTE_DAYS);
+		count_member(s, &m);
 	}
 }
 
@@ -92,62 +99,6 @@ static const char *operand(const struct kith_condition *s, const struct kith_mem
 	kith_text_init(&t, out, KITH_NAME_MAX + 1);
 	kith_text_member(&t, s->app->host.node, m);
 	return out;
-}
-
-static void absent_members(struct kith_condition *s)
-{
-	const uint32_t most = s->view.failed - s->offline + s->view.quarantined;
-	uint32_t cursor = 0, told = 0;
-	struct kith_member m;
-
-	while (told < most && kith_node_members(s->app->host.node, &cursor, &m)) {
-		char name[KITH_NAME_MAX + 1], hint[KITH_NAME_MAX + 16];
-
-		if (!m.quarantined &&
-		    (m.status != KITH_STATUS_FAILED || kith_is_absence_expected(s->app, &m)))
-			continue;
-		if (++told > KITH_PROBLEMS_MEMBERS) {
-			kith_problem(s, KITH_PROBLEM(MEMBERS_FAILED), "more members failed");
-			return;
-		}
-		snprintf(hint, sizeof(hint), "kith why %s", operand(s, &m, name));
-		if (m.quarantined)
-			kith_problem(s, KITH_PROBLEM(MEMBER_QUARANTINED, .member = m.name, .hint = hint),
-				     "the member is quarantined for flapping");
-		else
-			kith_problem(s,
-				     KITH_PROBLEM(MEMBER_FAILED, .member = m.name, .hint = hint,
-						  .since = &m.since),
-				     "the member failed");
-	}
-}
-
-/* A note, because somebody stopped or replaced the member on purpose. */
-static void offline_members(struct kith_condition *s)
-{
-	struct kith_problem p = {0};
-	char hint[KITH_HINT_TEXT];
-	struct kith_member m;
-
-	for (uint32_t cursor = 0, shown = 0; shown < s->offline && shown < KITH_PROBLEMS_MEMBERS &&
-					     kith_node_members(s->app->host.node, &cursor, &m);) {
-		const struct kith_diagnosis *d;
-		const bool is_offline = kith_member_is_offline(s->app, &m);
-
-		if (!kith_is_absence_expected(s->app, &m))
-			continue;
-		shown++;
-		d = kith_diagnose(s->app, &m);
-		p.id = is_offline ? KITH_PROBLEM_MEMBER_OFFLINE : KITH_PROBLEM_MEMBER_REPLACED;
-		p.member = m.name;
-		p.hint = kith_diagnosis_hint(s->app->host.node, &m, d, hint);
-		p.since = &m.since;
-		kith_problem(s, p, "%s; it was declared failed", /* the age follows */
-			     is_offline ? d->text : "a newer member has taken its name");
-	}
-	if (s->offline > KITH_PROBLEMS_MEMBERS)
-		kith_problem(s, KITH_PROBLEM(MEMBER_OFFLINE),
-			     "more members announced a stop, or were replaced");
 }
 
 static bool is_seed_failed(const struct kith_condition *s, const struct kith_seed *seed)
@@ -270,13 +221,16 @@ static void ending_certificate(struct kith_condition *s)
 
 	if (own_s >= CERTIFICATE_NOTE_DAYS * DAY_S)
 		return;
-	if (own_s >= 0 && kith_member_is_of_pool(s->app->host.node, &s->self))
+	if (own_s >= 0 && kith_member_is_of_pool(s->app->host.node, &s->self)) {
+		if (!ends_within(s, &s->self, CERTIFICATE_NOTE_DAYS))
+			return; /* the pool's renewal is not late yet */
 		hint = "on a host that renews its pool: kith renew --auto";
-	else if (kith_member_is_of_ticket(s->app->host.node, &s->self))
+	} else if (kith_member_is_of_ticket(s->app->host.node, &s->self)) {
 		hint = "with a new ticket: kith join --ticket FILE";
-	else
+	} else {
 		snprintf(renew, sizeof(renew), "on the host with the authority file: kith renew %s%s",
 			 operand(s, &s->self, name), own_s < 0 ? " --file" : "");
+	}
 	if (own_s < 0)
 		kith_problem(s, KITH_PROBLEM(CERTIFICATE_EXPIRED, .hint = hint),
 			     "this host's certificate has expired");
@@ -342,6 +296,12 @@ static void expired_members(struct kith_condition *s)
 
 static void own_problems(struct kith_condition *s)
 {
+	struct kith_key_rotation rotation;
+
+	kith_node_rotation(s->app->host.node, &rotation);
+	if (rotation.is_unfinished)
+		kith_problem(s, KITH_PROBLEM(ROTATION_UNFINISHED),
+			     "a rotation of the cluster key is unfinished");
 	if (s->view.isolated)
 		kith_problem(s, KITH_PROBLEM(ISOLATED),
 			     "more than a third of the members failed: this host may be cut off");
@@ -517,8 +477,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 		host->problems(host->ctx, s);
 	failed_seeds(s);
 	not_ready(s);
-	absent_members(s);
-	offline_members(s);
+	kith_problems_of_members(s);
 	kith_problems_of_services(s);
 	open_breakers(s);
 	shared_names(s);

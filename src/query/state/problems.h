@@ -13,6 +13,7 @@
 #define KITH_QUERY_PROBLEMS_H
 
 #include "base/text.h"
+#include "query/state/absence.h"
 #include "query/state/expiry.h"
 #include "query/state/problem_ids.h"
 
@@ -41,7 +42,9 @@ struct kith_condition {
 	struct kith_stats stats;
 	struct kith_feedback feedback;
 	uint32_t others; /* members but this one, not counting those that left */
-	uint32_t offline; /* failed members that announced their stop, or have a successor */
+	uint32_t absent[KITH_ABSENCE_COUNT];
+	uint32_t announced, announced_restarts; /* failed members that announced any stop, or a restart */
+	bool has_old_member;                    /* it cannot accept pools */
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
 	kith_us heard;     /* the last datagram of any member; KITH_NEVER */
@@ -56,6 +59,8 @@ struct kith_condition {
 __attribute__((format(printf, 3, 4))) void kith_problem(struct kith_condition *s, struct kith_problem p,
 							const char *format, ...);
 const char *kith_problem_code(enum kith_problem_id id);
+/* Returns whether the problem lies with the cluster or another member, so that all hosts report it. */
+bool kith_problem_is_shared(enum kith_problem_id id);
 
 struct kith_problem_counts {
 	uint32_t faults[KITH_PROBLEM_COUNT], notes[KITH_PROBLEM_COUNT];
@@ -73,14 +78,14 @@ void kith_problems_of_renewal(struct kith_condition *s);
 void kith_problems_of_network(struct kith_condition *s);
 /* Returns whether t is the budget of a path, and congestion has lowered it. */
 bool kith_tally_is_congested(const struct kith_tally *t);
+/* The part that names other members; problems_members.c. */
+void kith_problems_of_members(struct kith_condition *s);
 /* The part that concerns checks and services; problems_services.c. */
 void kith_problems_of_services(struct kith_condition *s);
 /* Returns the first word of kith status, and appends what follows it; status.c. */
 enum kith_call_state kith_status_verdict(struct kith_condition *s, struct kith_text *text);
 /* Returns this host's answer to the status query (query/codec/summary.h), which `app` owns; status.c. */
 struct kith_bytes kith_status_summary(struct kith_app *app);
-/* Returns whether the member has failed, but announced its stop or has been replaced. */
-bool kith_is_absence_expected(const struct kith_app *app, const struct kith_member *m);
 /* How long our certificate lasts; negative: it is over. */
 int64_t kith_certificate_left_s(const struct kith_condition *s);
 

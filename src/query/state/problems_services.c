@@ -63,8 +63,9 @@ static void withheld_services(struct kith_condition *s, const struct kith_offers
 }
 
 /* Returns an instance that explains why none is usable, or NULL. A service whose hosts have all
- * left is gone on purpose. */
-static const struct kith_offer *unusable_instance(const struct kith_offer_range *range)
+ * left or departed is gone on purpose. */
+static const struct kith_offer *unusable_instance(const struct kith_app *app,
+						  const struct kith_offer_range *range)
 {
 	const struct kith_offer *found = NULL;
 
@@ -73,7 +74,8 @@ static const struct kith_offer *unusable_instance(const struct kith_offer_range 
 
 		if (kith_offer_is_usable(o))
 			return NULL;
-		if (found == NULL && kith_offer_reason(o) != KITH_REASON_LEFT)
+		if (found == NULL && kith_offer_reason(o) != KITH_REASON_LEFT &&
+		    kith_absence_of(app, o->member) != KITH_ABSENCE_DEPARTED)
 			found = o;
 	}
 	return found;
@@ -89,7 +91,7 @@ static void unavailable_services(struct kith_condition *s, const struct kith_dir
 
 	for (uint32_t rank = 0; rank < d->offer_count; rank += range.count) {
 		range = kith_directory_offers(d, kith_directory_offer(d, rank)->service.name);
-		o = unusable_instance(&range);
+		o = unusable_instance(s->app, &range);
 		if (o != NULL && count++ < SHOWN_MAX)
 			first[count - 1] = o;
 	}

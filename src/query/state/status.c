@@ -59,7 +59,7 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 		[KITH_CALL_STATE_ALONE] = "no other member is known",
 		[KITH_CALL_STATE_HEALTHY] = "",
 	};
-	const uint32_t failed = s->view.failed - s->offline;
+	const uint32_t failed = s->absent[KITH_ABSENCE_FAILED] + s->absent[KITH_ABSENCE_OVERDUE];
 
 	if (kith_expiry_is_refused(s->app, s->self.certificate_not_after) &&
 	    !s->view.clock_differs &&
@@ -72,6 +72,7 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 	} else if (failed > 0) {
 		kith_text_u64(t, failed);
 		kith_text_str(t, failed == 1 ? " member failed" : " members failed");
+		kith_text_str(t, s->absent[KITH_ABSENCE_FAILED] == 0 ? " to restart" : "");
 	} else {
 		kith_text_str(t, tally->first);
 	}

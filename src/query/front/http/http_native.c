@@ -5,6 +5,7 @@
 #include "query/codec/json.h"
 #include "query/request/reply.h"
 #include "query/services/failover.h"
+#include "query/state/absence.h"
 #include "query/state/changes.h"
 #include "query/state/filter.h"
 #include "query/state/members.h"
@@ -225,6 +226,7 @@ static void write_headers(struct kith_http_call *c, uint64_t index)
 	kith_us age;
 
 	kith_node_view(c->host->node, &view);
+	view.isolated = kith_absence_is_isolation(c->host->app, &view);
 	age = kith_us_elapsed(view.answered, c->t.now);
 	kith_http_header_u64(c, "X-Kith-Index", index != 0 ? index : c->host->directory->index);
 	if (age != KITH_NEVER)

@@ -2,9 +2,9 @@
 #include "query/front/http/http_page.h"
 #include "base/addr.h"
 #include "base/check.h"
-#include "query/calls/native.h"
 #include "query/codec/limits.h"
 #include "query/front/http/page.inc" /* page_html, page_css, page_js: built from page/ */
+#include "query/state/absence.h"
 
 #include <string.h>
 
@@ -33,12 +33,14 @@ static void cell(struct kith_buf *out, const char *text)
 }
 
 /* In the columns of the table in page.html; page.js writes them anew. */
-static void row(struct kith_buf *out, const struct kith_member *m)
+static void row(struct kith_buf *out, const struct kith_app *app, const struct kith_member *m)
 {
+	const char *state = m->status == KITH_STATUS_FAILED ? kith_absence_word(kith_absence_of(app, m))
+							    : kith_status_name(m->status);
 	char addr[KITH_ADDR_TEXT_MAX];
 
 	kith_buf_add(out, "<tr>", 4);
-	cell(out, m->quarantined ? "quarantined" : kith_status_name(m->status));
+	cell(out, m->quarantined ? "quarantined" : state);
 	cell(out, m->name);
 	cell(out, m->zone);
 	cell(out, "");
@@ -61,7 +63,7 @@ static void html(struct kith_http_call *c)
 	for (uint32_t i = 0, rows = 0; i < d->member_count && rows < KITH_HTTP_PAGE_ROWS; i++) {
 		if (kith_directory_by_name(d, i)->status == KITH_STATUS_LEFT)
 			continue;
-		row(&c->body, kith_directory_by_name(d, i));
+		row(&c->body, c->host->app, kith_directory_by_name(d, i));
 		rows++;
 	}
 	kith_buf_add(&c->body, page.p + at, page.len - at);
@@ -73,16 +75,10 @@ static void css(struct kith_http_call *c)
 	kith_buf_add(&c->body, page_css, sizeof(page_css));
 }
 
-/* The script reveals the button, because it is requested with the same rights as the button's call. The
- * page itself may have had a token in its address. */
 static void js(struct kith_http_call *c)
 {
-	static const char reveal[] = "by(\"survey\").hidden = false;\n";
-
 	answer(c, "text/javascript; charset=utf-8");
 	kith_buf_add(&c->body, page_js, sizeof(page_js));
-	if (c->r.access <= kith_call_find(kith_calls, kith_bytes_of("kith.fleet"))->access)
-		kith_buf_add(&c->body, reveal, sizeof(reveal) - 1);
 }
 
 const struct kith_http_route kith_http_page_routes[] = {

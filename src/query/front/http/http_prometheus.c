@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "query/front/http/http_accept.h"
 #include "query/codec/json.h"
+#include "query/state/absence.h"
 #include "query/state/metrics.h"
 
 #include <string.h>
@@ -56,10 +57,20 @@ static void label_node(struct kith_writer *w, const struct kith_directory *d, co
 	kith_write_key_text(w, "__meta_kith_node", name);
 }
 
-static void end_target(struct kith_writer *w)
+static void end_target(struct kith_writer *w, const struct kith_app *app, enum kith_absence absence)
 {
+	if (absence != KITH_ABSENCE_NONE)
+		kith_write_key_text(w, "__meta_kith_absence", kith_absence_word(absence));
+	kith_write_key_text(w, "__meta_kith_cluster", app->host.cluster);
 	kith_write_end(w);
 	kith_write_end(w);
+}
+
+/* Returns whether the member is not expected back, so that a failed scrape would mean nothing. */
+static bool is_gone(const struct kith_member *m, enum kith_absence absence)
+{
+	return m->status == KITH_STATUS_LEFT || absence == KITH_ABSENCE_DEPARTED ||
+	       absence == KITH_ABSENCE_REPLACED;
 }
 
 static void label(struct kith_writer *w, const char *key, struct kith_bytes value)
@@ -229,22 +240,24 @@ static void services(struct kith_http_call *c)
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < d->offer_count; i++) {
 		const struct kith_service *s = &kith_directory_offer(d, i)->service;
+		const struct kith_member *m = kith_directory_offer(d, i)->member;
+		const enum kith_absence absence = kith_absence_of(c->host->app, m);
 		const uint16_t port = port_of(s, port_name);
 		char room[KITH_ADDR_TEXT_MAX];
 
-		if (port == 0 || s->status == KITH_STATUS_LEFT || !is_asked_for(c, s) ||
+		if (port == 0 || is_gone(m, absence) || !is_asked_for(c, s) ||
 		    kith_directory_offer(d, i)->route.is_duplicate)
 			continue;
-		begin_target(&w, host_of(s, kith_directory_offer(d, i)->member, room), port);
+		begin_target(&w, host_of(s, m, room), port);
 		label(&w, "__meta_kith_service", s->name);
 		label(&w, "__meta_kith_service_id", s->id);
-		label_node(&w, d, kith_directory_offer(d, i)->member);
+		label_node(&w, d, m);
 		kith_write_key_text(&w, "__meta_kith_zone", s->zone);
 		kith_write_key_text(&w, "__meta_kith_state",
 				    kith_metrics_service_state(kith_directory_offer(d, i)));
 		label_tags(&w, s->tags);
 		label_pairs(&w, "meta_", s->meta);
-		end_target(&w);
+		end_target(&w, c->host->app, absence);
 	}
 	kith_write_end(&w);
 	(void)kith_write_done(&w);
@@ -283,17 +296,17 @@ static void members(struct kith_http_call *c)
 	kith_write_array(&w);
 	for (uint32_t i = 0; i < d->member_count; i++) {
 		const struct kith_member *m = kith_directory_by_name(d, i);
+		const enum kith_absence absence = kith_absence_of(c->host->app, m);
 		char room[KITH_ADDR_TEXT_MAX];
 
-		if (m->status == KITH_STATUS_LEFT || m->addr_count == 0 ||
-		    kith_directory_has_successor(d, &m->mid))
+		if (is_gone(m, absence) || m->addr_count == 0)
 			continue;
 		begin_target(&w, host_of(NULL, m, room), port);
 		label_node(&w, d, m);
 		kith_write_key_text(&w, "__meta_kith_zone", m->zone);
 		kith_write_key_text(&w, "__meta_kith_state", kith_status_name(m->status));
 		label_pairs(&w, "tag_", m->tags);
-		end_target(&w);
+		end_target(&w, c->host->app, absence);
 	}
 	kith_write_end(&w);
 	(void)kith_write_done(&w);

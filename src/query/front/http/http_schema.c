@@ -24,13 +24,13 @@ static const struct object objects[] = {
 	{"Member",
 	 "name id state self:bool zone addrs:[]text rtt_us:*int coordinate:*Coordinate "
 	 "seen_age_ms:*int since:*time state_age_ms:*int quarantined_ms:*int epoch:int seq:int"
-	 " version tags:{}text certificate_not_after:time issuer"},
+	 " version tags:{}text certificate_not_after:time issuer absence?"},
 	{"MemberDetails",
 	 "name id state since:*time state_age_ms:*int self?:bool zone? addrs?:[]text "
 	 "rtt_us?:*int coordinate?:*Coordinate seen_age_ms?:*int quarantined_ms?:*int "
 	 "epoch?:int seq?:int version? tags?:{}text protocol_min?:int protocol_max?:int "
 	 "rights?:[]text service_patterns? certificate_not_after?:time issuer? certificate? "
-	 "renewal_pending?:bool evidence?:int need?:int back_s?:*int"},
+	 "renewal_pending?:bool evidence?:int need?:int back_s?:*int absence?"},
 	{"Coordinate", "at_us:[]int height_us:int"},
 	{"Namesake", "id state holds_name:bool"},
 	{"Service",
@@ -47,6 +47,7 @@ static const struct object objects[] = {
 	{"Daemon", "config_path state_dir started:time"},
 	{"MemberCounts", "alive:int restarting:int suspect:int failed:int left:int"},
 	{"ServiceCounts", "names:int instances:int unusable:int"},
+	{"InstanceCounts", "name instances:int usable:int"},
 	{"LocalNode",
 	 "name id state zone addrs:[]text version uptime_s:int self_health:int epoch:int "
 	 "seq:int certificate_not_after:time certificate_left_s:int"},
@@ -56,7 +57,9 @@ static const struct object objects[] = {
 	{"Seed", "addr result:*text message age_ms:*int attempts:int"},
 	{"Problem", "code member:*text since:*time message hint note:bool"},
 	{"FleetGroup", "state build profile problems:[]text notes:[]text pending_settings:[]text "
-		       "version issuer members:[]FleetMember certificate_left_s:int"},
+		       "version issuer members:[]FleetMember certificate_left_s:int "
+		       "own_state own_problems:[]text own_notes:[]text"},
+	{"FleetCause", "code note:bool message hint members:[]text"},
 	{"FleetMember", "name id certificate_not_after:time"},
 	{"Evidence",
 	 "at:time kind by:*Identity refusal:bool path:[]text from:*text to:*text evidence:int "
@@ -74,7 +77,7 @@ static const struct object objects[] = {
 	 " reason? usable?:bool"},
 	{"HistoryEntry",
 	 "at:time kind:*text event:*text node:*text service:*text id:*text reason:*text "
-	 "outcome:*text interface:*text uid:*int address:*text"},
+	 "outcome:*text interface:*text uid:*int address:*text sudo_user:*text"},
 	{"Failover", "name entry:*text entries:[]FailoverEntry"},
 	{"FailoverEntry", "entry usable:int active:bool"},
 	{"Authority",
@@ -97,7 +100,9 @@ static const struct object results[] = {
 	 "state message cluster:Cluster members:MemberCounts services:*ServiceCounts "
 	 "self:LocalNode expiry:*Expiry sync:Sync seeds:[]Seed daemon:Daemon "
 	 "problems:[]Problem"},
-	{"kith.fleet", "state total:int healthy:int profiles_differ:bool groups:[]FleetGroup"},
+	{"kith.fleet", "state total:int healthy:int profiles_differ:bool groups:[]FleetGroup "
+		       "message own_healthy:int causes:[]FleetCause survey_age_ms:int"},
+	{"kith.counts", "counts:[]InstanceCounts total:int"},
 	{"kith.ready", "ready:bool"},
 	{"kith.members", "members:[]Member total:int next:*text"},
 	{"kith.member", "member:MemberDetails namesakes?:[]Namesake"},
@@ -108,7 +113,7 @@ static const struct object results[] = {
 	{"kith.rtt", "rtt:Rtt"},
 	{"kith.dns", "dns:Dns"},
 	{"kith.changes", "changes:[]Change lost:bool unlisted?:bool"},
-	{"kith.history", "history:[]HistoryEntry total:int"},
+	{"kith.history", "history:[]HistoryEntry total:int begins?:time churn_begins?:time"},
 	{"kith.services", "services:[]Service total:int next:*text silent?:[]Service "
 			  "steady_total?:int withheld?:{}text"},
 	{"kith.watch_services",
@@ -119,7 +124,8 @@ static const struct object results[] = {
 	{"kith.failovers", "failovers:[]Failover"},
 	{"kith.failover", "failover:Failover services:[]Service"},
 	{"kith.checks", "checks:[]CheckResult states:{}text"},
-	{"kith.authorities", "authorities:[]Authority revocations:[]Revocation"},
+	{"kith.authorities",
+	 "authorities:[]Authority revocations:[]Revocation cluster_keys:[]text"},
 	{"kith.stats", "stats:{}{}int"},
 	{"kith.register", "registered:Registration kept:*bool backlog?:int"},
 	{"kith.import", "imported?:[]Registration skipped? kept?:*bool backlog?:int"},

@@ -17,6 +17,17 @@ static struct kith_rpc_conn *conn_of(struct kith_request *r)
 
 /* --- the session --- */
 
+/* kithd cannot verify the name, so it believes only root, who could edit the history anyway. */
+static void read_sudo_user(struct kith_request *r)
+{
+	const struct kith_bytes name = kith_arg_text(r, "SudoUser");
+	struct kith_rpc_caller *caller = &r->caller;
+
+	if (caller->has_uid && caller->uid == 0 && name.len > 0 &&
+	    name.len < sizeof(caller->sudo_user))
+		memcpy(caller->sudo_user, name.p, name.len);
+}
+
 static void handshake(struct kith_request *r)
 {
 	int64_t version = 0;
@@ -28,6 +39,7 @@ static void handshake(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "Handshake already performed", "");
 	} else {
 		conn_of(r)->has_handshake = true;
+		read_sudo_user(r);
 		kith_serf_done(r);
 	}
 }

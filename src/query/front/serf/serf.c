@@ -287,7 +287,7 @@ void kith_serf_members(struct kith_request *r)
 		kith_text_str(&t, "Failed to compile filter: ");
 		kith_text_str(&t, why);
 		kith_serf_refuse(r, text);
-	} else if (kith_member_list_init(&list, r->s, filter_matches, &filter) != 0) {
+	} else if (kith_member_list_init(&list, r->s, NULL, filter_matches, &filter) != 0) {
 		kith_serf_refuse(r, "out of memory");
 		kith_member_list_fini(&list);
 	} else {

@@ -73,7 +73,7 @@ static void start(struct kith_request *r, const struct kith_query *query,
 		kith_serf_refuse(r, why);
 		return;
 	}
-	if (kith_member_list_init(&list, r->s, passes_serf, &filter) != 0)
+	if (kith_member_list_init(&list, r->s, NULL, passes_serf, &filter) != 0)
 		kith_reply_no_memory(r);
 	else
 		kith_query_start(r, query, &list, report);

@@ -54,7 +54,7 @@ static void an_envelope_tells_age_and_index(void **state)
 	assert_string_equal(ask("kith.version", "{}"),
 			    "{'v':1,'ok':true,'index':1795410764120,'age_ms':null,'isolated':false,"
 			    "'version':{'kithd':'0.1.0','libkith':'0.1.0',"
-			    "'protocol_min':1,'protocol_max':3}}");
+			    "'protocol_min':1,'protocol_max':4}}");
 	w.node->view.answered = w.t.now - 1500 * KITH_MS;
 	w.node->view.isolated = true;
 	/* A change in the same millisecond moves the index by one, one later to its time; what is

@@ -335,22 +335,34 @@ static void reports_of_blocked_connections_are_a_note(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
 }
 
-static void an_announced_stop_is_a_note(void **state)
+static void only_a_planned_absence_is_a_note(void **state)
 {
 	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_FAILED, w.t.now);
 
 	(void)state;
 	m->back_s = 30;
-	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
+	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'1 member failed to restart'");
 	rpc_holds(ask("kith.status", "{}"),
 		  "its kithd announced a restart, and has not come back; it was declared failed'");
-	assert_int_equal(kith_members_offline(&w.app, false), 1);
 	m->shutdown = true;
-	assert_int_equal(kith_members_offline(&w.app, false), 0);
-	assert_int_equal(kith_members_offline(&w.app, true), 1);
+	assert_int_equal(kith_absence_of(&w.app, m), KITH_ABSENCE_DEPARTED);
+	w.node->has_authority = true;
+	assert_int_equal(kith_absence_of(&w.app, m), KITH_ABSENCE_OFFLINE);
+	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
 	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'verdict':'shut_down'");
 	fake_node_add(w.node, "db-2", KITH_STATUS_FAILED, w.t.now);
 	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'1 member failed'");
+}
+
+static void one_drained_service_of_two_is_no_drained_host(void **state)
+{
+	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_FAILED, w.t.now);
+
+	(void)state;
+	m->back_s = 30;
+	fake_node_offer(w.node, m, "db", 5432)->maintenance = true;
+	fake_node_offer(w.node, m, "web", 80);
+	rpc_holds(ask("kith.status", "{}"), "'code':'member_overdue'");
 }
 
 static void a_name_of_two_is_told(void **state)
@@ -523,7 +535,8 @@ int main(void)
 		TEST(blocked_datagrams_are_named),
 		TEST(blocked_connections_are_named),
 		TEST(reports_of_blocked_connections_are_a_note),
-		TEST(an_announced_stop_is_a_note),
+		TEST(only_a_planned_absence_is_a_note),
+		TEST(one_drained_service_of_two_is_no_drained_host),
 		TEST(a_name_of_two_is_told),
 		TEST(a_drain_is_not_forgotten),
 		TEST(failing_checks_are_notes_with_their_output),

@@ -89,9 +89,10 @@ static void expect_allowed(enum kith_access access, const char *names)
 }
 
 #define READS                                                                                      \
-	"kith.version kith.status kith.ready kith.members kith.member kith.why kith.rtt "          \
+	"kith.version kith.status kith.fleet kith.ready kith.members kith.member kith.why "        \
+	"kith.rtt "                                                                                \
 	"kith.dns kith.changes "                                                                   \
-	"kith.services kith.pick kith.failovers kith.failover kith.checks kith.stats "
+	"kith.services kith.counts kith.pick kith.failovers kith.failover kith.checks kith.stats "
 
 /* Before you add a name, make sure that the call shows no secret and changes nothing of another
  * user. */

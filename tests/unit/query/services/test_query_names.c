@@ -212,6 +212,23 @@ static void a_dead_member_never_replaces_its_successor(void **state)
 	assert_true(serves());
 }
 
+static void only_an_admitted_host_succeeds_an_admitted_one(void **state)
+{
+	struct kith_member *failed = arrive("db", 1), *next = arrive("db", 2);
+
+	(void)state;
+	w.node->has_authority = true;
+	failed->status = KITH_STATUS_FAILED;
+	pass(0);
+	assert_true(kith_directory_has_successor(&w.directory, &failed->mid));
+	next->issuer[0] ^= 1; /* a ticket */
+	pass(0);
+	assert_false(kith_directory_has_successor(&w.directory, &failed->mid));
+	failed->issuer[0] = next->issuer[0];
+	pass(0);
+	assert_true(kith_directory_has_successor(&w.directory, &failed->mid));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -225,6 +242,7 @@ int main(void)
 		TEST(a_full_id_is_never_a_name),
 		TEST(a_host_that_is_admitted_again_loses_its_services),
 		TEST(a_dead_member_never_replaces_its_successor),
+		TEST(only_an_admitted_host_succeeds_an_admitted_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@ const LOOKS = {
 	healthy: "ok", alive: "ok", passing: "ok", joining: "wait", starting: "wait", restarting: "wait",
 	alone: "wait", leaving: "wait", degraded: "warn", suspect: "warn", warning: "warn", isolated: "bad",
 	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", silent: "bad",
-	left: "off", drained: "off", absent: "off",
+	left: "off", drained: "off", absent: "off", overdue: "bad", offline: "off", replaced: "off", departed: "off",
 };
 const by = id => document.getElementById(id);
 let chosen = null; /* name of the member that is looked at, and from; null: this host */
@@ -81,7 +81,8 @@ const trip = us => us < 995 ? (us / 1000).toFixed(2) + " ms" : us < 9950 ? (us /
 	: Math.round(us / 1000) + " ms";
 const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
-const state = m => m.quarantined_ms ? "quarantined" : m.state;
+const part = (n, all, one) => `${n.toLocaleString("en")} of ${count(all, one)}`;
+const state = m => m.quarantined_ms ? "quarantined" : m.absence || m.state;
 const stateOf = s => s.usable ? s.health
 	: ["failed", "left", "unconfirmed", "quarantined"].includes(s.reason) ? "absent" : s.reason;
 
@@ -194,13 +195,17 @@ function drawZones(all) {
 		g.style.fill = `hsl(${210 + names.indexOf(z) * 137.5} var(--zone) var(--zone-light))`;
 		list(g, zones.get(z), a => a.m.id, () => make("circle"), (c, a) => move(c, a.x, a.y));
 	});
-	/* Its name stands on its far side. */
+	/* Its name takes the first free place on a spiral around the zone's middle. */
+	const taken = all.map(({x, y}) => ({x, y: y + 12, half: all.length > 40 ? 8 : 32}));
 	list(by("names"), names, z => z, z => make("text", {}, z), (text, z) => {
 		const its = zones.get(z), x = mean1(its.map(a => a.x)), y = mean1(its.map(a => a.y));
-		const [outX, outY] = Math.hypot(x, y) < 60 ? [0, -1] : [x / Math.hypot(x, y), y / Math.hypot(x, y)];
-		const far = Math.max(...its.map(a => (a.x - x) * outX + (a.y - y) * outY)) + 44;
-		const inside = (v, edge) => Math.max(-edge, Math.min(edge, v));
-		move(text, inside(x + outX * far * 1.15, 325), inside(y + outY * far, 285));
+		const half = 5 * z.length, angle = Math.atan2(y, x);
+		const isFree = p => Math.abs(p.x) + half < 370 && Math.abs(p.y) < 285 &&
+			taken.every(t => Math.abs(t.x - p.x) > t.half + half || Math.abs(t.y - p.y) > 28);
+		const place = [...Array(500).keys()].map(i => ({half, x: x + (30 + i) * Math.cos(angle + i / 2),
+			y: y + (30 + i) * Math.sin(angle + i / 2)})).find(isFree) || {x, y, half};
+		taken.push(place);
+		move(text, place.x, place.y);
 	});
 }
 
@@ -244,17 +249,18 @@ function drawMap(members, origin) {
 
 /* --- the rest of the page -------------------------------------------------------------------- */
 
-function drawStatus(s, services) {
+const problem = p => make("li", {class: p.note ? "wait" : "warn"},
+	(p.member ? p.member + ": " : "") + p.message, " ", ...p.hint ? [make("kbd", {}, p.hint)] : []);
+
+function drawStatus(s) {
 	const look = LOOKS[s.state], {alive} = s.members;
-	const usable = services.services.filter(x => x.usable).length;
+	const {instances, unusable} = s.services || {};
 	document.title = `${s.state} · ${s.cluster.name}`;
 	put(by("verdict"), s.cluster.name + s.state, shape(s.state), `${s.self.name} in ${s.cluster.name} is `,
 		make("b", {class: look}, s.state));
 	put(by("summary"), [s.message, count(alive, "member") + " alive",
-		services.total ? `${usable} of ${count(services.total, "service")} usable` : ""].filter(t => t).join(" · "));
-	list(by("problems"), s.problems, p => p.code + p.member + p.message,
-		p => make("li", {class: p.note ? "wait" : "warn"}, (p.member ? p.member + ": " : "") + p.message, " ",
-			...p.hint ? [make("kbd", {}, p.hint)] : []));
+		instances ? `${part(instances - unusable, instances, "instance")} usable` : ""].filter(t => t).join(" · "));
+	list(by("problems"), s.problems, p => p.code + p.member + p.message, problem);
 	put(by("seen"), `View from ${s.self.name}, kithd ${s.self.version}`);
 }
 
@@ -302,21 +308,36 @@ function drawMembers({members, total}) {
 	});
 }
 
-function drawServices({services}) {
-	const names = groups(services, s => s.name);
-	by("what").hidden = services.length === 0;
-	list(by("services"), [...names], n => n[0],
-		([name]) => make("details", {}, make("summary", {}, make("b", {}, name), make("span")), make("ul")),
-		(details, [, all]) => {
-			const states = all.map(stateOf), usable = all.filter(s => s.usable).length;
-			put(details.querySelector("span"), states.join(), `${usable} of ${all.length} `,
-				...states.length > 12 ? [shape(usable ? "passing" : "critical")] : states.map(shape));
-			list(details.lastChild, all, s => s.node_id + s.id, () => make("li"), (li, s) => {
-				const where = `${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${stateOf(s)} ${s.note}`;
-				put(li, where, shape(stateOf(s)), where);
-			});
-		});
+async function drawInstances(ul, name) {
+	const {rows, total} = await askWorstFirst("services", [["all", true], ["name", name]], "state!=passing");
+	list(ul, rows, s => s.node_id + s.id, () => make("li"), (li, s) => {
+		const where = `${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${stateOf(s)} ${s.note}`;
+		put(li, where, shape(stateOf(s)), where);
+	});
+	put(ul.previousSibling, total > rows.length ? `The worst ${part(rows.length, total, "instance")}:` : "");
 }
+
+/* kithd counts the instances, and lists only those of an opened service. */
+async function drawServices(status) {
+	by("what").hidden = !status.sync.ready || !status.services?.instances;
+	if (by("what").hidden)
+		return;
+	const {counts, total} = await ask("counts", {name: `*${by("search").value.trim()}*`});
+	put(by("found"), total > counts.length ? `The worst ${part(counts.length, total, "service")}: search to see others`
+		: count(total, "service"));
+	list(by("services"), counts, c => c.name, c => make("details", {},
+		make("summary", {}, make("b", {}, c.name), make("span")), make("p"), make("ul")), (details, c) => {
+		const text = `${c.usable} of ${c.instances} `;
+		put(details.querySelector("span"), text, text,
+			shape(c.usable === c.instances ? "passing" : c.usable ? "warning" : "critical"));
+	});
+	for (const [name, details] of by("services").items)
+		if (details.open)
+			await drawInstances(details.lastChild, name);
+}
+
+const outcome = c => c.change === "removed" ? "" : ": " + [c.maintenance ? "drained" : c.health, c.reason,
+	c.breaker && "breaker " + c.breaker].filter(t => t).join(", ");
 
 let news = [];
 function drawChanges({changes}) {
@@ -324,7 +345,7 @@ function drawChanges({changes}) {
 	by("news").hidden = news.length === 0;
 	list(by("changes"), news, c => c.index, c => make("li", {}, make("time", {}, clock(c.at)), " ",
 		c.kind === "member" ? `${c.node} ${c.cause}${c.by ? ", reported by " + c.by.name : ""}`
-			: `${c.service} on ${c.node} ${c.change}`));
+			: `${c.service} on ${c.node} ${c.change}${outcome(c)}`));
 }
 
 /* --- lines ----------------------------------------------------------------------------------- */
@@ -381,30 +402,29 @@ function choose(name) {
 	hurry.abort();
 }
 
-/* Those that need a look come first, also where there are more members than are shown. */
+/* If not all rows fit, those that match the filter `bad` come first. */
+async function askWorstFirst(call, words, bad) {
+	const {[call]: rows, total, next} = await ask(call, [["limit", LIMIT], ...words]);
+	const worst = next ? (await ask(call, [["limit", LIMIT / 2], ...words, ["filter", bad]]))[call] : [];
+	return {total, rows: [...new Map([...worst, ...rows].map(r => [r.id + r.node_id, r])).values()].slice(0, LIMIT)};
+}
+
 async function askMembers() {
 	const words = by("filter").value.trim().split(/\s+/).filter(w => w).map(w => ["filter", w]);
-	const answer = await ask("members", [["limit", LIMIT], ...words]);
-	if (answer.next) {
-		const bad = await ask("members", [["limit", LIMIT / 2], ...words, ["filter", "state=suspect,failed"]]);
-		const ids = new Set(bad.members.map(m => m.id));
-		answer.members = [...bad.members, ...answer.members.filter(m => !ids.has(m.id))].slice(0, LIMIT);
-	}
+	const {rows, total} = await askWorstFirst("members", words, "state=suspect,failed");
 	const rank = m => ["bad", "warn", "wait", "ok", "off"].indexOf(LOOKS[state(m)]);
-	answer.members.sort((a, b) => rank(a) - rank(b));
-	return answer;
+	return {total, members: rows.sort((a, b) => rank(a) - rank(b))};
 }
 
 const askMember = name => ask("members/" + encodeURIComponent(name)).then(answer => answer.member);
 
 async function look() {
-	const status = await ask("status"); /* a host that is not ready lists no services, and its status says so */
-	const [services, members] = await Promise.all([status.sync.ready
-		? ask("services", {all: true, limit: LIMIT}) : {services: [], total: 0}, askMembers()]);
+	const status = await ask("status");
 	if (chosen === status.self.name)
 		chosen = null;
-	drawStatus(status, services);
-	drawServices(services);
+	drawStatus(status);
+	await drawServices(status);
+	const members = await askMembers();
 	drawMembers(members);
 	const origin = chosen && await askMember(chosen).catch(() => null);
 	if (!origin) /* it may have been forgotten */
@@ -445,17 +465,20 @@ setInterval(() => {
 }, 1000);
 
 let typed;
-by("filter").addEventListener("input", () => {
+by("services").addEventListener("toggle", () => hurry.abort(), true);
+document.addEventListener("input", () => {
 	clearTimeout(typed);
 	typed = setTimeout(() => hurry.abort(), 250);
 });
 by("survey").addEventListener("click", async () => {
 	put(by("fleet"), "Asking…");
 	try {
-		const {groups} = await ask("fleet", {}, AbortSignal.timeout(30000));
-		put(by("fleet"), groups, "At " + clock(Date.now()), ...groups.map(g => make("details", {},
-			make("summary", {}, [count(g.members.length, "member"), g.state, g.version, g.build, g.profile,
-				...g.problems, ...g.notes, ...g.pending_settings].filter(t => t).join(" · ")),
+		const f = await ask("fleet", {}, AbortSignal.timeout(30000));
+		put(by("fleet"), f, [`At ${clock(Date.now() - f.survey_age_ms)}: ${f.state}`, f.message,
+			part(f.own_healthy, f.total, "member") + " healthy"].filter(t => t).join(" · "),
+		...f.groups.map(g => make("details", {},
+			make("summary", {}, [count(g.members.length, "member"), g.own_state, g.version, g.build, g.profile,
+				...g.own_problems, ...g.own_notes, ...g.pending_settings].filter(t => t).join(" · ")),
 			`Issuer ${g.issuer.slice(0, 8)}, ${g.certificate_left_s < 0 ? "expired"
 				: span(1000 * g.certificate_left_s) + " left"}: ` + g.members.map(m => m.name).join(" "))));
 	} catch (error) {

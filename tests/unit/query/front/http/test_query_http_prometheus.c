@@ -67,12 +67,13 @@ static void services_are_targets(void **state)
 		"[{\"targets\":[\"[fd00::5]:5432\"],\"labels\":{\"__meta_kith_service\":\"db\","
 		"\"__meta_kith_service_id\":\"db\","
 		"\"__meta_kith_node\":\"db-1\",\"__meta_kith_zone\":\"a\","
-		"\"__meta_kith_state\":\"absent\",\"__meta_kith_tags\":\",\"}},"
+		"\"__meta_kith_state\":\"absent\",\"__meta_kith_tags\":\",\","
+		"\"__meta_kith_absence\":\"failed\",\"__meta_kith_cluster\":\"prod\"}},"
 		"{\"targets\":[\"10.0.0.1:80\"],\"labels\":{\"__meta_kith_service\":\"web\","
 		"\"__meta_kith_service_id\":\"web\","
 		"\"__meta_kith_node\":\"web-1\",\"__meta_kith_zone\":\"a\","
 		"\"__meta_kith_state\":\"passing\",\"__meta_kith_tags\":\",a,b,\","
-		"\"__meta_kith_meta_v___\":\"1\"}}]");
+		"\"__meta_kith_meta_v___\":\"1\",\"__meta_kith_cluster\":\"prod\"}}]");
 	http_is(&w, "GET /kith/v1/prometheus/services?service=x&service=WEB&port=metrics", 200);
 	http_holds(&w, "[{\"targets\":[\"10.0.0.1:9100\"]");
 	assert_null(strstr(w.text, "5432"));
@@ -100,9 +101,11 @@ static void members_are_targets(void **state)
 	assert_string_equal(w.text,
 		"[{\"targets\":[\"10.0.0.2:9100\"],\"labels\":{\"__meta_kith_node\":\"db-1\","
 		"\"__meta_kith_zone\":\"a\",\"__meta_kith_state\":\"failed\","
-		"\"__meta_kith_tag_role\":\"db\"}},"
+		"\"__meta_kith_tag_role\":\"db\","
+		"\"__meta_kith_absence\":\"failed\",\"__meta_kith_cluster\":\"prod\"}},"
 		"{\"targets\":[\"10.0.0.1:9100\"],\"labels\":{\"__meta_kith_node\":\"web-1\","
-		"\"__meta_kith_zone\":\"a\",\"__meta_kith_state\":\"alive\"}}]");
+		"\"__meta_kith_zone\":\"a\",\"__meta_kith_state\":\"alive\","
+		"\"__meta_kith_cluster\":\"prod\"}}]");
 	http_is(&w, "GET /kith/v1/prometheus/members", 400);
 	http_is(&w, "GET /kith/v1/prometheus/members?port=65536", 400);
 	http_is(&w, "GET /kith/v1/prometheus/members?port=9x", 400);

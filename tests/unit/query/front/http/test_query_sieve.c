@@ -46,6 +46,9 @@ static const char *const targets[] = {
 	"/kith/v1/services?filter=zone=east&limit=2",
 	"/kith/v1/services?filter=epoch=2",
 	"/kith/v1/services?filter=port=1&near=true",
+	"/kith/v1/members?filter=tag.k=x",
+	"/kith/v1/members?filter=state=failed",
+	"/kith/v1/members?filter=zone=east&limit=2",
 };
 static const char *const pages[] = {"limit=1", "limit=2&all=true",
 				    "limit=2&after=db%09p3%0900000000000000000000000000000000%09a"};

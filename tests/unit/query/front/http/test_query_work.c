@@ -21,6 +21,16 @@ struct kith_ranked *kith_ranked_at(struct kith_ranked *set, uint32_t rank)
 	return uncounted_at(set, rank);
 }
 
+int __real_kith_node_members(const struct kith_node *n, uint32_t *cursor, struct kith_member *m);
+int __wrap_kith_node_members(const struct kith_node *n, uint32_t *cursor, struct kith_member *m);
+
+/* A walk over the node's own table counts too. */
+int __wrap_kith_node_members(const struct kith_node *n, uint32_t *cursor, struct kith_member *m)
+{
+	visits++;
+	return __real_kith_node_members(n, cursor, m);
+}
+
 static uint64_t read_visits(void)
 {
 	return visits;

@@ -132,6 +132,7 @@ static void nothing_comes_unasked(void **state)
 static const char *call(struct rpc_world *w, struct kith_rpc_conn *c, const struct kith_call *row)
 {
 	static const char *const values[] = {[KITH_ARG_TEXT] = "'x'",
+					     [KITH_ARG_BYTES] = "'x'",
 					     [KITH_ARG_TEXTS] = "['x']",
 					     [KITH_ARG_TEXT_MAP] = "{'x':'x'}",
 					     [KITH_ARG_BOOL] = "true",

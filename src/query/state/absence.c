@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/absence.h"
+
+#include "query/services/signers.h"
+#include "query/state/diagnosis.h"
+
+/* Peers see a host's drain only in its services, so a host without services is never drained. */
+static bool is_drained(const struct kith_directory *d, const struct kith_mid *mid)
+{
+	const struct kith_member *listed = kith_directory_find_member(d, mid);
+	const struct kith_offer *o;
+	uint32_t count = 0;
+
+	for (; listed != NULL && (o = kith_directory_offer_of(listed, count)) != NULL; count++)
+		if (!o->service.maintenance)
+			return false;
+	return count > 0;
+}
+
+bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m)
+{
+	return m->status == KITH_STATUS_FAILED && m->back_s > 0 &&
+	       kith_diagnosis_is_stop(kith_diagnose(s, m));
+}
+
+enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m)
+{
+	if (m->status != KITH_STATUS_FAILED)
+		return KITH_ABSENCE_NONE;
+	if (m->shutdown && kith_signer_is_ticket(s->host.node, m->issuer))
+		return KITH_ABSENCE_DEPARTED;
+	if (kith_directory_has_successor(s->host.directory, &m->mid))
+		return KITH_ABSENCE_REPLACED;
+	if (!kith_absence_is_announced(s, m))
+		return KITH_ABSENCE_FAILED;
+	return m->shutdown || is_drained(s->host.directory, &m->mid) ? KITH_ABSENCE_OFFLINE
+								     : KITH_ABSENCE_OVERDUE;
+}
+
+bool kith_absence_is_isolation(const struct kith_app *s, const struct kith_view *view)
+{
+	struct kith_member m;
+
+	if (!view->isolated || !kith_directory_has_namesakes(s->host.directory))
+		return view->isolated;
+	for (uint32_t cursor = 0; kith_node_members(s->host.node, &cursor, &m);)
+		if (kith_absence_of(s, &m) == KITH_ABSENCE_FAILED)
+			return true;
+	return false;
+}
+
+const char *kith_absence_word(enum kith_absence absence)
+{
+	static const char *const words[KITH_ABSENCE_COUNT] = {"",	 "failed",   "overdue",
+							      "offline", "replaced", "departed"};
+
+	return words[absence];
+}

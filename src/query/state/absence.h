@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/state/absence.h: why a failed member is absent, and whether that is a fault.
+ *
+ * The status, the fleet status, the member list, the metrics and Prometheus's targets all ask here.
+ */
+#ifndef KITH_QUERY_STATE_ABSENCE_H
+#define KITH_QUERY_STATE_ABSENCE_H
+
+#include "query/state/state.h"
+
+enum kith_absence {
+	KITH_ABSENCE_NONE,     /* the member has not failed */
+	KITH_ABSENCE_FAILED,   /* a fault: it announced nothing */
+	KITH_ABSENCE_OVERDUE,  /* a fault: it announced a restart, and was not drained */
+	KITH_ABSENCE_OFFLINE,  /* an admitted host shut down, or a drained host stopped kithd */
+	KITH_ABSENCE_REPLACED, /* a newer member holds its name */
+	KITH_ABSENCE_DEPARTED, /* a host of a ticket or a pool shut down */
+	KITH_ABSENCE_COUNT
+};
+
+/* Reads the directory, which the caller keeps current. */
+enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m);
+/* Returns the node's verdict of isolation, unless new members have replaced all that fell silent.
+ */
+bool kith_absence_is_isolation(const struct kith_app *s, const struct kith_view *view);
+const char *kith_absence_word(enum kith_absence absence);
+/* Returns whether m is failed only because it announced a stop, and has not come back. */
+bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);
+
+#endif

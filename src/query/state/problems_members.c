@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: ISC */
+/* The problems of kith status that name other members: absences, quarantines and old versions. */
+#include "query/state/diagnosis.h"
+#include "query/state/members.h"
+#include "query/state/problems.h"
+
+static const char *why_hint(const struct kith_condition *s, const struct kith_member *m,
+			    char out[KITH_HINT_TEXT])
+{
+	struct kith_text t;
+
+	kith_text_init(&t, out, KITH_HINT_TEXT);
+	kith_text_str(&t, "kith why ");
+	kith_text_member(&t, s->app->host.node, m);
+	return out;
+}
+
+static void report_absence(struct kith_condition *s, const struct kith_member *m,
+			   enum kith_problem_id id)
+{
+	const struct kith_diagnosis *d = kith_diagnose(s->app, m);
+	struct kith_problem p = {.id = id, .member = m->name, .since = &m->since};
+	char hint[KITH_HINT_TEXT];
+
+	if (id == KITH_PROBLEM_MEMBER_FAILED) {
+		p.hint = why_hint(s, m, hint);
+		kith_problem(s, p, "the member failed");
+		return;
+	}
+	p.hint = kith_diagnosis_hint(s->app->host.node, m, d, hint);
+	kith_problem(s, p, "%s; it was declared failed", /* the age follows */
+		     id == KITH_PROBLEM_MEMBER_REPLACED ? "a newer member has taken its name"
+							: d->text);
+}
+
+/* Returns whether there are more such members than the status names. */
+static bool absent_members(struct kith_condition *s, enum kith_absence absence,
+			   enum kith_problem_id id)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0, shown = 0;
+	     shown < s->absent[absence] && kith_node_members(s->app->host.node, &cursor, &m);) {
+		if (m.quarantined || kith_absence_of(s->app, &m) != absence)
+			continue;
+		if (++shown > KITH_PROBLEMS_MEMBERS)
+			return true;
+		report_absence(s, &m, id);
+	}
+	return false;
+}
+
+/* Likewise. */
+static bool quarantined_members(struct kith_condition *s)
+{
+	char hint[KITH_HINT_TEXT];
+	struct kith_member m;
+
+	for (uint32_t cursor = 0, shown = 0;
+	     shown < s->view.quarantined && kith_node_members(s->app->host.node, &cursor, &m);) {
+		if (!m.quarantined)
+			continue;
+		if (++shown > KITH_PROBLEMS_MEMBERS)
+			return true;
+		kith_problem(s,
+			     KITH_PROBLEM(MEMBER_QUARANTINED, .member = m.name,
+					  .hint = why_hint(s, &m, hint)),
+			     "the member is quarantined for flapping");
+	}
+	return false;
+}
+
+static bool is_present(const struct kith_member *m)
+{
+	return m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT;
+}
+
+static bool has_pool_host(const struct kith_node *node)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
+		if (is_present(&m) && kith_member_is_of_pool(node, &m))
+			return true;
+	return false;
+}
+
+/* Such a member does not know what it misses, so its peers report it. */
+static void old_members(struct kith_condition *s)
+{
+	const struct kith_node *node = s->app->host.node;
+	struct kith_member m;
+
+	if (!s->has_old_member || !has_pool_host(node))
+		return;
+	for (uint32_t cursor = 0, shown = 0;
+	     shown < KITH_PROBLEMS_MEMBERS && kith_node_members(node, &cursor, &m);) {
+		if (!is_present(&m) || m.proto_max >= KITH_PROTOCOL_POOLS)
+			continue;
+		shown++;
+		kith_problem(s, KITH_PROBLEM(MEMBER_TOO_OLD, .member = m.name),
+			     "a member is too old for pools, and misses their hosts and services");
+	}
+}
+
+void kith_problems_of_members(struct kith_condition *s)
+{
+	const uint32_t departed = s->absent[KITH_ABSENCE_DEPARTED];
+	bool has_more = absent_members(s, KITH_ABSENCE_FAILED, KITH_PROBLEM_MEMBER_FAILED);
+
+	has_more |= absent_members(s, KITH_ABSENCE_OVERDUE, KITH_PROBLEM_MEMBER_OVERDUE);
+	has_more |= quarantined_members(s);
+	if (has_more)
+		kith_problem(s, KITH_PROBLEM(MEMBERS_FAILED), "more members failed");
+	old_members(s);
+
+	has_more = absent_members(s, KITH_ABSENCE_OFFLINE, KITH_PROBLEM_MEMBER_OFFLINE);
+	has_more |= absent_members(s, KITH_ABSENCE_REPLACED, KITH_PROBLEM_MEMBER_REPLACED);
+	if (has_more)
+		kith_problem(s, KITH_PROBLEM(MEMBER_OFFLINE),
+			     "more members announced a stop, or were replaced");
+	if (departed > 0)
+		kith_problem(s, KITH_PROBLEM(MEMBERS_DEPARTED),
+			     "%u host%s of a ticket or a pool shut down, and will be forgotten",
+			     departed, departed == 1 ? "" : "s");
+}

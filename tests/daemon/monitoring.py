@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""The status, the fleet status, the metrics and Prometheus's targets agree about each absence.
+Readers may ask the fleet, and the history names its callers and its limits."""
+
+import http.client
+import json
+import os
+import signal
+import socket
+
+from shifted import Clock, Host, check, found, run, until
+
+QUICK = ("-o", "timing.profile=local", "-o", "timing.restart-grace=1s")
+
+
+def read(host, path):
+    """Asks as a browser does, which may only read."""
+    connection = http.client.HTTPConnection("localhost")
+    with socket.socket(socket.AF_UNIX) as connection.sock:
+        connection.sock.connect(host.env["KITH_SOCKET"] + ".http")
+        connection.request("GET", path, headers={"Sec-Fetch-Site": "same-origin"})
+        return connection.getresponse().read().decode()
+
+
+def targets(host, route):
+    labels = [target["labels"] for target in json.loads(read(host, "/kith/v1/prometheus/" + route))]
+    return {label["__meta_kith_node"]: label.get("__meta_kith_absence") for label in labels}
+
+
+def absences(host):
+    return {m["name"]: m.get("absence") for m in host.ask("members")["members"] if m["state"] == "failed"}
+
+
+def shut_down(host):
+    host.process.send_signal(signal.SIGPWR)
+    until(lambda: "daemon.shutdown" in host.log.read_text())
+    host.stop(signal.SIGTERM)
+
+
+def each_absence():
+    clock = Clock("all")
+    first = found(clock, "first")
+    first.start(options=QUICK)
+    first.kith("authority", "pool", "web")
+
+    def add(name, *issue):
+        host = Host(name, clock)
+        host.install(first.kith(*issue or ("admit", name)).stdout, *("-n", name) * bool(issue))
+        host.start(first, options=QUICK)
+        host.kith("register", name, "--port", "80")
+        first.kith("wait", f"service {name}>=1")
+        return host
+
+    def survey():
+        done = first.kith("status", "--all", code=None)
+        return f"{done.returncode} {done.stdout}"
+
+    drained, off, typo1, typo2, crashed = map(add, ("drained", "off", "typo1", "typo2", "crashed"))
+    scaled = add("scaled", "ticket", "-a", "web.pool")
+    check("a fresh host of a pool notes no expiry", "certificate_expires" not in scaled.problems())
+    drained.kith("drain")
+    drained.stop(signal.SIGTERM)
+    shut_down(off)
+    shut_down(scaled)
+    wanted = {"drained": "offline", "off": "offline", "scaled": "departed"}
+    until(lambda: len(absences(first)) == 3)
+    check("a departure needs no cure", first.ask("why", "scaled")["hint"] == "")
+    check("the history tells a shutdown from a restart",
+          ["reboot" in first.kith("history", name).stdout for name in ("off", "drained")] == [True, False])
+    check("the service of a departed host is not missed", "scaled" not in first.kith("status").stdout)
+    first.stop(signal.SIGTERM)
+    first.start(options=QUICK)
+    late = add("late")
+    until(lambda: all(host.ask("status")["state"] == "healthy" for host in (first, late)))
+    said = survey()
+    check("planned absences are no fault, even for a newcomer or after a restart",
+          said.startswith("0 healthy: 5 of 7 "), said)
+
+    typo1.stop(signal.SIGTERM)
+    typo2.stop(signal.SIGTERM)
+    wanted.update(typo1="overdue", typo2="overdue")
+    until(lambda: first.sees(typo1, "failed") and first.sees(typo2, "failed"))
+    said = survey()
+    check("an overdue restart is a fault",
+          said.startswith("1 degraded: typo1 and 1 more failed to restart; 3 of 7 "), said)
+    check("its cause appears once", said.count("member_overdue") == 1, said)
+    check("the local status agrees", first.ask("status")["message"] == "2 members failed to restart")
+
+    crashed.stop()
+    wanted.update(crashed="failed")
+    until(lambda: first.sees(crashed, "failed"))
+    said = survey()
+    check("a crashed member comes first, and its peers count as healthy",
+          said.startswith("1 degraded: crashed failed; 2 of 7 ") and "MEMBERS\nfailed " in said, said)
+    check("the member list has each reason", absences(first) == wanted, absences(first))
+    metrics = read(first, "/metrics")
+    check("so have the metrics", all(f"\nkith_members_{line}\n" in metrics for line in (
+        'absent{reason="failed"} 1', 'absent{reason="overdue"} 2', 'absent{reason="offline"} 2',
+        'absent{reason="departed"} 1', "offline 5", "not_restarted 3", "replaced 0")))
+    del wanted["scaled"]
+    check("the targets omit a departed host",
+          targets(first, "members?port=1") == dict(wanted, first=None, late=None))
+    check("and its services", targets(first, "services") == dict(wanted, late=None))
+
+    # Only the asking host forgets, so its own view cannot explain the other host's problems.
+    for name in "typo1", "typo2", "crashed":
+        until(lambda: name in absences(late))
+        first.kith("forget", name)
+    said = survey()
+    check("a failure that only another host sees is a fault", said.startswith("1 degraded: late "), said)
+
+
+def reinstalled():
+    clock = Clock("all")
+    first = found(clock, "first")
+    first.start(options=QUICK)
+
+    def add(name, directory):
+        host = Host(directory, clock)
+        host.install(first.kith("admit", name).stdout)
+        host.start(first, options=QUICK)
+        first.kith("wait", f"member {name} alive")
+        return host
+
+    for host in [add(name, name) for name in "ab"]:
+        host.stop()
+    until(lambda: len(absences(first)) == 2)
+    add("a", "new-a")
+    check("one unexplained failure keeps the doubt", first.ask("status")["state"] == "isolated")
+    add("b", "new-b")
+    status = first.ask("status")
+    check("replaced members isolate nobody",
+          status["state"] != "isolated" and not status["isolated"], status)
+    check("nor do they prevent a rotation", first.ask("key", "rotate")["confirmed"] == 3)
+
+
+def readers():
+    first = found(Clock("all"), "first")
+    first.start()
+
+    def is_drained(answer):
+        return "host_drained" in answer["groups"][0]["notes"]
+
+    check("a reader may ask the fleet", not is_drained(json.loads(read(first, "/kith/v1/fleet"))))
+    first.kith("drain")
+    again = json.loads(read(first, "/kith/v1/fleet"))
+    check("it then gets the same answers, with their age",
+          not is_drained(again) and again["survey_age_ms"] > 0, again)
+    check("an operator gets new answers", is_drained(first.ask("status", "--all")))
+    first.kith("undrain")
+    check("later, the reader does too",
+          until(lambda: not is_drained(json.loads(read(first, "/kith/v1/fleet")))))
+
+
+def history():
+    clock = Clock("all")
+    first = found(clock, "first")
+    first.start(options=("-o", "history.max-kib=4"))
+    first.env["SUDO_USER"] = "alice"
+    first.kith("drain")
+    said = first.kith("history", "--since", "1h")
+    check("only root can name a sudo user", ("sudo:alice/rpc" in said.stdout) == (os.getuid() == 0), said)
+    check("a short history says where it begins",
+          "begins only" in said.stderr and "max-kib" not in said.stderr)
+    clock.set(0.1)
+    first.kith("undrain")
+    check("a long one does not", first.kith("history", "--since", "1h").stderr == "")
+    for port in range(1, 25):
+        first.kith("register", f"web-{port}:{port}")
+    check("dropped churn is reported", "max-kib" in first.kith("history", "--since", "1d").stderr)
+
+
+run(each_absence, reinstalled, readers, history)
