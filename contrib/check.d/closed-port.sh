@@ -5,5 +5,5 @@
 # and Traefik with answers.when-alone = keep. Takes traefik from the PATH.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
-make -C "$top_builddir" tests/lab/switch || exit 99
+make -C "$top_builddir" tests/lab/switch tests/api/router || exit 99
 exec python3 -B "$top_srcdir/tests/lab/case_alone.py" --closed-s 600

@@ -77,7 +77,8 @@ spared() {
 	check "$1" on a "
 		before=\$(systemctl show -p MainPID $2); dpkg -i newer/kithd_*.deb >log 2>&1; cat log
 		systemctl is-active $2; test \$before = \$(systemctl show -p MainPID $2)
-		grep '$2.service was not restarted' log; grep '$3' log; grep 'systemctl restart $2' log"
+		grep '$2.service was not restarted' log; grep 'running process is unchanged' log
+		grep '$3' log; grep 'systemctl restart $2' log"
 }
 
 # note_of NAME PATTERN: the note of a's service matches.

@@ -6,6 +6,8 @@
 # second zone joins, the first host is lost, replaced and removed, another is retired, and two more
 # are provisioned. At last, three hosts of commit 30756b4 are upgraded under lookups.
 #
+# As on a cloud image, root cannot log in, and the user ops has sudo. Nor does sshd forward anything.
+#
 # It takes the packages of deb-build.sh if that has run.
 
 . "${top_srcdir:?}/tests/install/lib.sh"
@@ -57,10 +59,14 @@ done >>"$work/fresh/etc/hosts"
 need "a host gets systemd and ssh" prepare fresh '
 	cd /root; echo "APT::Get::Assume-Yes true;" >/etc/apt/apt.conf.d/yes
 	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
-	apt-get install --no-install-recommends systemd openssh-server python3-minimal curl
+	apt-get install --no-install-recommends systemd openssh-server sudo python3-minimal curl
 	rm /usr/sbin/policy-rc.d
-	apt-get install -d ./build-deb/*.deb; apt-get install -d --no-install-recommends bind9-dnsutils sudo prometheus
-	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys
+	apt-get install -d ./build-deb/*.deb; apt-get install -d --no-install-recommends bind9-dnsutils prometheus
+	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; echo "User ops" >.ssh/config
+	install -D .ssh/id_ed25519.pub /etc/skel/.ssh/authorized_keys
+	useradd -m -p \* ops; useradd -m -p \* guest; echo "ops ALL=NOPASSWD: ALL" >/etc/sudoers.d/ops
+	printf "PermitRootLogin no\nDisableForwarding yes\n" >/etc/ssh/sshd_config.d/cloud.conf
+	echo "Defaults !fqdn" >/etc/sudoers.d/names
 	echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts'
 for pair in $addresses; do
 	new_host "${pair%:*}" fresh
@@ -88,18 +94,30 @@ fi
 # ---- the README
 
 install_on b
-need "a gets dig, and b sudo and a user" on a 'apt-get install --no-install-recommends bind9-dnsutils
-	ssh b "apt-get install --no-install-recommends sudo && useradd -m -p \* -k /root deploy"'
-steps=$(examples ../README.md Install | sed 's/10\.77\.0\.2/192.0.2.21/; s/10\.77\.0\.3/192.0.2.22/')
+need "a gets dig" on a 'apt-get install --no-install-recommends bind9-dnsutils'
+steps=$(examples ../README.md Install | sed 's/10\.77\.0\.2/192.0.2.21/; s/10\.77\.0\.3/192.0.2.22/; s/root@/ops@/')
 eval "$steps"
 check "its lookup finds b" on a 'dig @127.0.0.1 -p 5486 +short web.service.kith.internal | grep -x 192.0.2.22'
-check "a login needs root or sudo" on admin '
-	not kith admit b --ssh deploy@b 2>log; grep "with sudo" log
-	ssh b "systemctl stop kithd; echo deploy ALL=NOPASSWD: ALL >/etc/sudoers.d/deploy"
-	kith admit b --ssh deploy@b --renewer 2>log; grep "kithd started" log; not grep installed log'
+check "root cannot log in" on admin 'not ssh root@b true'
+check "an admission needs sudo" on admin '
+	not kith admit b --ssh guest@b 2>log; grep "with sudo" log
+	ssh b sudo systemctl stop kithd
+	kith admit b --ssh ops@b --renewer 2>log; grep "kithd started" log; not grep installed log'
+check "--via needs sudo, or the group of the socket" on admin '
+	kith reload --via ops@b; not kith reload --via guest@b
+	ssh b "sudo usermod -aG \$(sudo stat -c %G /run/kith/kithd.sock) guest"
+	kith reload --via guest@b 2>log; not grep sudo log'
+check "one command changes a zone" on admin '
+	kith admit b --ssh b --zone z --reissue; kith wait "members==1 where zone=z" --via a'
+check "one command for each host replaces a lost authority" on admin '
+	rm prod.*; kith init prod --no-member --seed 192.0.2.21 --seed 192.0.2.22
+	for host in a b; do
+		kith admit $host --ssh $host --renewer --reissue; ssh $host sudo systemctl start kith-renew
+	done
+	kith wait "service web>=1" --via a'
 check "an admission reports a host that has left permanently" on admin '
-	ssh b "kith leave --permanent; flock /var/lib/kith/lock true"
-	not kith admit b --ssh root@b 2>log; grep "kith leave --undo" log'
+	ssh b "sudo kith leave --permanent; sudo flock /var/lib/kith/lock true"
+	not kith admit b --ssh b 2>log; grep "kith leave --undo" log'
 on admin 'rm prod.authority prod.issued' 2>/dev/null
 halt a KILL
 halt b KILL
@@ -137,7 +155,7 @@ need "admin installs Prometheus" on admin 'apt-get install --no-install-recommen
 here='admin'
 monitoring=$(examples kith-operations.7 MONITORING)
 for host in $first; do
-	eval "$(printf '%s\n' "$monitoring" | sed "s/root@web-2/root@$host/")"
+	eval "$(printf '%s\n' "$monitoring" | sed "s/ops@web-2/ops@$host/")"
 done
 for host in $first; do
 	check "Prometheus scrapes $host" until_true on admin "
@@ -170,7 +188,7 @@ install_on web-7
 follow kith-operations.7 'REPLACING THE FIRST HOST'
 check "its successor has only live seeds" on web-7 '
 	grep "^seed = 192.0.2.2$" /var/lib/kith/cluster.join; not grep "^seed = 192.0.2.1\>" /var/lib/kith/cluster.join'
-check "an existing member has them too" on web-3 'kith config show cluster.seed | grep 192.0.2.11'
+check "an existing member has them too" on web-3 'grep -x "seed = 192.0.2.11" /var/lib/kith/cluster.join'
 check "the dead host degrades the cluster" on db-1 'kith wait "member web-1 failed"; not kith status'
 follow kith-operations.7 'REMOVING A DEAD HOST'
 for host in web-2 web-3 web-4 web-7 db-1; do
@@ -210,7 +228,7 @@ done
 check "an admission over ssh asks for newer packages" on admin '
 	not kith admit old-2 --ssh 192.0.2.32 2>log; grep "packages of this release" log'
 need "they form a cluster" on old-1 'kith init old; systemctl start kithd
-	for n in 2 3; do kith admit old-$n | ssh 192.0.2.3$n "kith join - && systemctl start kithd"; done'
+	for n in 2 3; do kith admit old-$n | ssh 192.0.2.3$n "sudo kith join - && sudo systemctl start kithd"; done'
 for host in $old; do
 	on "$host" 'kith register web --port 80' 2>/dev/null
 done
@@ -224,7 +242,7 @@ watch_lookups old-3 192.0.2.31
 upgraded=0
 for here in $old; do
 	before=$(packages_of "$here")
-	follow kith-install.7 UPGRADES
+	follow kith-upgrade.7 UPGRADING
 	check "$here has the same packages, at $build" \
 		test "$(packages_of "$here")" = "$(echo "$before" | sed "s/=[^ ]*/=$build/g")"
 	upgraded=$((upgraded + 1))
@@ -242,5 +260,5 @@ for host in $old; do
 done
 check "the upgrade starts the renewal timer" on old-2 'systemctl is-active kith-renew.timer'
 check "an upgraded host takes a renewer" on old-1 'kith admit old-2 --ssh 192.0.2.32 --renewer
-	ssh 192.0.2.32 "test -s /var/lib/kith-renew/renewer.authority && systemctl start kith-renew"'
+	ssh 192.0.2.32 "sudo test -s /var/lib/kith-renew/renewer.authority && sudo systemctl start kith-renew"'
 done_testing

@@ -13,17 +13,24 @@ simulate() {
 	prlimit --cpu=120 "${build:?}/kith-sim" "$@" >"${build:?}/out" 2>&1
 }
 
-# catch: the first that does not hold. Its name in $caught.
-catch() {
-	caught=
+fails_with_some_seed() { # SCENARIO...
 	# Some faults show only in a share of the runs, and each protocol change redraws them.
 	for seed in '' 101 102 103 104 105; do
-		for scenario in "$top_srcdir"/tests/scenario/*.scn; do
+		for scenario; do
 			simulate run --clear ${seed:+--seed "$seed"} "$scenario" && continue
 			caught="scenario $(basename "$scenario" .scn)${seed:+, seed $seed}"
 			return 0
 		done
 	done
+	return 1
+}
+
+# catch NAME: the first that does not hold, beginning with the one in MUTANTS.md. Its name in $caught.
+catch() {
+	known=$(grep -F "| $1 |" "$top_srcdir/tests/sim/MUTANTS.md" | sed -n 's/.*| scenario \([a-z_]*\).*/\1/p')
+	known=$top_srcdir/tests/scenario/$known.scn
+	[ -f "$known" ] && fails_with_some_seed "$known" && return 0
+	fails_with_some_seed "$top_srcdir"/tests/scenario/*.scn && return 0
 	if ! simulate swarm --clear --count 150; then
 		caught="swarm seed $(sed -n 's/.*seed \([0-9]*\) (repeat.*/\1/p' "$build/out" | head -n 1)"
 		return 0
@@ -33,7 +40,7 @@ catch() {
 
 claim_caught() { # NAME
 	build_copy "$1" kith-sim || return
-	if catch; then
+	if catch "$1"; then
 		ok "$1: $caught"
 	else
 		not_ok "$1: caught"

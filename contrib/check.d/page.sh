@@ -12,11 +12,21 @@ if ! command -v chromium >/dev/null; then
 	exit
 fi
 
-cluster web-1 web-2 web-3
+url() { sed -n 's|.* http\.listen addr=\(127\.0\.0\.1:[0-9]*\).*|http://\1/|p' "$tmp/$1.log"; }
+
+make -s -C "$top_builddir" tests/support/crowd >&2 || exit 99
+cluster web-1 web-2 web-3 big
+# big has a cluster of its own, with 10,000 instances of 1,000 services, and adds 502 instances.
+"$top_builddir/tests/support/crowd" "$tmp/test.authority" "$tmp/big" 50 10000 $((20000 + $$ % 10000)) \
+	passive >"$tmp/crowd.log" &
+echo $! >"$tmp/crowd.pid"
+until logged crowd ready || is_over crowd; do sleep 0.1; done
+seq 501 | sed 's/.*/[service.zoo]\nid = zoo-&\nport = &/' >"$tmp/big.conf"
+printf '[service.zoo]\nid = zoo-999\nport = 999\ncheck.ttl = 1h\n' >>"$tmp/big.conf"
+start big -c "$tmp/big.conf" -o http.listen=127.0.0.1:0
 start web-1 -o http.listen=127.0.0.1:0
 start web-2 -o cluster.seed="$(addr web-1)"
 start web-3 -o cluster.seed="$(addr web-1)"
 ask web-2 register web --port 80 >"$tmp/out" 2>&1
 until_true sees web-1 alive web-3
-port=$(sed -n 's/.* http\.listen addr=127\.0\.0\.1:\([0-9]*\).*/\1/p' "$tmp/web-1.log")
-python3 -B "$top_srcdir/tests/daemon/page.py" "http://127.0.0.1:$port/" "$(pid web-1)" "$(pid web-3)"
+python3 -B "$top_srcdir/tests/daemon/page.py" "$(url web-1)" "$(pid web-1)" "$(pid web-3)" "$(url big)"

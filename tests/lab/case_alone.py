@@ -47,6 +47,9 @@ def check_answers(site, when):
     got = instances(host)
     check(f"{when}, the answer is stale", got == {backend.name: True for backend in site.backends}, got)
     check("the status reports that", is_reported(host))
+    got = host.kith("wait", "service web>=1", "--for", "0s")
+    check("kith wait does not count its instances", got["reached"] is False, got)
+    check("and says why", "stale" in got["cause"], got)
     got = dig(host, 5486, NAME, "A")
     check("DNS marks it", "Stale Answer" in got and all(address in got for address in addresses), got)
     try:

@@ -28,7 +28,7 @@ SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
 PAGES = [SOURCE / "README.md",
          *(page for page in sorted(SOURCE.glob("man/*.[1-8]")) if page.name != "kith-operations.7")]
 DEFAULT_HOST = "web-1"
-SEEDS = {"a": "10.77.0.2", "b": "10.77.0.3"}  # as printed; each replay has its own addresses
+SEEDS = {"a": "10.77.0.2", "b": "10.77.0.3", "web-1": "192.0.2.1"}  # as printed; each replay has its own
 PAGES_AT_ONCE = 6  # a page mostly waits for timers
 
 # A step is a pair of a host and a command. Steps create the state that a page assumes.

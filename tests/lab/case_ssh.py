@@ -4,7 +4,9 @@
 
 import json
 import os
+import re
 import shlex
+import struct
 import subprocess
 from pathlib import Path
 from shutil import which
@@ -14,21 +16,31 @@ from lab import check, run, scene, skip
 
 SSH, SSHD = which("ssh"), which("sshd", path=os.environ["PATH"] + ":/usr/sbin")
 HOSTS = ("one", "two")
-STEPS = ("identity", "certificate", "start", "readiness", "renewer")
-# Logs each call of ssh, and applies $FAULT to call number $AT.
+STEPS = ("describe", "install", "start", "mend", "renewer")
+# Logs each login, and lets $FAULT run it.
 WRAPPER = f"""#!/bin/sh
-echo "$*" >>~/calls
 set -- {SSH} -F /lab/ssh_config "$@"
-[ "$(wc -l <~/calls)" = "$AT" ] || exec "$@"
-eval "$FAULT"
+case $* in *' -G '*) exec "$@" ;; esac
+echo "$*" >>~/calls
+eval "${{FAULT:-exec \\"\\$@\\"}}"
+"""
+# Passes its input on until the request for a step, whose last byte it drops unless told otherwise.
+CUT = """#!/usr/bin/env python3
+import os, re, select, sys
+# ssh makes its output non-blocking, and that is the same socket.
+while data := select.select([0], [], []) and os.read(0, 65536):
+    is_last = re.search(b"step." + sys.argv[1].encode(), data)
+    os.write(1, data[:-1] if is_last and not sys.argv[2:] else data)
+    if is_last:
+        break
 """
 # A daemon that sshd starts is outside the terminal's process group, so a watcher ends it with the terminal.
 DAEMON = f"""#!/bin/sh
 (while kill -0 $$; do kill -0 "$(cat ~/shell.pid)" || kill -9 $$; sleep 0.5; done) 2>/dev/null &
 exec "{terminal.BUILD}/kithd"
 """
-FAULTS = {"a lost connection before": "exit 255", "SIGKILL after": '"$@"; kill -9 $PPID',
-          "a cut input in": 'head -c -40 | "$@"'}
+# Makes a host answer as release 1.2.0 does.
+OLDER = """FAULT='case $* in *remote*) exit 2; esac; exec "$@"'"""
 STATE = "$(realpath /var/lib/kith)"
 STOP = "test ! -e kithd.pid || systemctl kill -s KILL kithd"
 shells = {}
@@ -48,6 +60,8 @@ def expect(claim, command, status, text):
 def set_up(lab, place):
     terminal.install(place)
     (place / "bin/ssh").write_text(WRAPPER)
+    (place / "bin/cut-at").write_text(CUT)
+    (place / "bin/cut-at").chmod(0o755)
     (place / "bin/kithd").write_text(DAEMON)
     subprocess.run(["ssh-keygen", "-qt", "ed25519", "-N", "", "-f", place / "key"], check=True)
     (place / "known").write_text("* " + (place / "key.pub").read_text())
@@ -67,13 +81,18 @@ def set_up(lab, place):
             path.unlink(missing_ok=True)  # a link to the machine's file
             path.write_text(text)
     for name in HOSTS:
-        on(name, f"mkdir -m 755 /run/sshd; {SSHD} -Def /lab/sshd_config 2>sshd.log &\n"
+        ban = "-o DisableForwarding=yes" * (name == "two")
+        on(name, f"mkdir -m 755 /run/sshd; {SSHD} -Def /lab/sshd_config {ban} 2>sshd.log &\n"
                  "until test -s /run/sshd.pid; do sleep 0.05; done")
         on("admin", f"ssh {name} true || ! cat /lab/{name}/sshd.log")
 
 
+def cut(step):
+    return "FAULT=" + shlex.quote(f'cut-at {step} | "$@"')
+
+
 def reinstall(host):
-    on(host, f"{STOP}; rm -rf /var/lib/kith/* {STATE}-renew")
+    on(host, f"kith leave; flock {STATE}/lock rm -f kithd.pid; rm -rf /var/lib/kith/* {STATE}-renew")
 
 
 def first_host(lab):
@@ -82,39 +101,59 @@ def first_host(lab):
     expect("and takes no option of a member", f"{init} --zone a", 2, "--zone")
     expect("init names the next step", init, 0, "kith admit NAME --ssh root@NAME")
     check("the workstation gets no state", on("admin", "find /var/lib/kith/ /etc/kith/ -type f") == "")
+    on("admin", f"mkdir trial; (cd trial; {init} && {OLDER} kith admit one --ssh one)")
+    reinstall("one")
     admit = "kith admit one --ssh root@one --zone a --renewer --timeout 10s"
-    expect("an admission is interrupted after signing", f"AT=2 FAULT='exit 255' {admit}", 3, "repeat")
+    expect("an admission is interrupted after signing", f"{cut('install')} {admit}", 3, "repeat")
     on("admin", "grep -w one prod.issued")
-    expect("the first host becomes ready while the other seed is down", admit, 0, "ready member of prod\n")
+    expect("the first host starts while the other seed is down", admit, 0, "has met no other member")
     files = f"cksum /lab/admin/prod.* kithd.pid {STATE}/cluster.join {STATE}-renew/*"
     before = on("one", files)
     expect("a repeat reports no change", admit, 0, "nothing changed")
     check("also in JSON", json.loads(on("admin", admit + " --json"))["changed"] is False)
     check("and makes none", on("one", files) == before)
     on("one", f"{STOP}; rm -f /var/lib/kith/kept")
-    expect("a second host does not become ready alone", "kith admit two --ssh two -t 3s", 6, "become ready")
+    expect("a second host does not become ready alone", "kith admit two --ssh two -t 3s", 6, "refused")
     reinstall("two")
     expect("the first does, after a crash without a snapshot", admit, 0, "kithd started")
-    on("one", "kith renew --auto")  # as the timer does; kithd lost the delegation with its snapshot
     on("admin", "kith authority retire one --via one")
     expect("a retired renewer is replaced", admit, 0, "renewer installed")
 
 
 def interruptions():
-    cases = [(at, step, fault) for at, step in enumerate(STEPS, 1) for fault in FAULTS
-             if "input" not in fault or step in ("certificate", "renewer")]
-    for number, (at, step, fault) in enumerate(cases):
+    for number, step in enumerate(STEPS):
         reinstall("two")
         admit = f"kith admit h{number} --ssh two --renewer"
-        on("admin", f": >calls; ! AT={at} FAULT={shlex.quote(FAULTS[fault])} {admit}")
-        expect(f"a repeat cures {fault} the step '{step}'", admit, 0, "ready member")
+        on("admin", f"! {cut(step)} {admit}")
+        expect(f"a repeat cures a connection that ends in the step '{step}'", admit, 0, "ready member")
         on("two", "kith wait ready --for 0s && kith renew --auto && kith ping one && "
                   "test ! -e /var/lib/kith/first-host")
         ids = on("admin", f"grep -P 'admitted\\th{number}\\t' prod.issued | cut -f 5 | sort -u")
         check("    with one identity", len(ids.split()) == 1, ids)
     expect("no name is part of a remote command", f"{admit} && grep -c h{number} calls", 1, "changed\n0\n")
+    check("an admission logs in once", on("admin", "wc -l <calls") == "1\n")
     expect("--via carries a revocation", f"kith revoke h{number} --via root@one", 0, "expelled")
     expect("a revoked identity is not admitted again", admit, 6, "revoked identity")
+
+
+def older_host():
+    admit = f"{OLDER} kith admit old --ssh two --renewer"
+    reinstall("two")
+    on("admin", "mkdir copy; cp -p prod.* copy")
+    expect("a host of release 1.2.0 is admitted", admit, 0, "kithd started\nold: renewer installed")
+    on("two", "kith renew --auto && kith ping one")
+    expect("and only once", admit, 0, "running member of prod; nothing changed")
+    for options in ("-z b", "--reissue", "-a copy/prod.authority"):
+        expect(f"{options} needs an upgrade", f"{admit} {options}", 6, "upgrade that host")
+    expect("it gets no second name", f"{OLDER} kith admit x --ssh two", 6, "identity of old")
+    line = on("one", "kith -q init --identity").strip() + " - - " + "0" * 128
+    fault = f"FAULT='case $* in *remote*) exit 2; esac; echo {line}'"
+    expect("and must prove its key", f"{fault} kith admit one --ssh two", 6, "did not prove")
+    expect("after its upgrade it needs no repair",
+           "kith admit old --ssh two --renewer", 0, "ready member of prod; nothing changed")
+    on("admin", "kith authority vouch site --vouches --via one && mv site.* copy")
+    expect("a delegate leaves it its renewer", "kith admit old --ssh two --renewer -a copy/site.authority",
+           0, "keeps the working renewer")
 
 
 def bad_input():
@@ -124,15 +163,15 @@ def bad_input():
         forms = ("admit --ssh two -- ", "admit x --ssh=", "status --via=")
         script = "".join(f"kith {form}{shlex.quote(word)} 2>/dev/null; echo $?; " for form in forms)
         expect(f"{word!r} is no name and no login", script + "wc -l <calls", 0, "2\n2\n2\n0\n")
-    for answer in ("true", "echo a b", "echo a b c", "printf %09000d 1", r"printf '\0 \377 \n\n'"):
-        expect(f"the answer of {answer} is refused",
-               f"AT=1 FAULT={shlex.quote(answer)} kith admit x --ssh two", 6, "public key")
-    expect("a login script may print", """AT=1 FAULT='echo hello; "$@"' kith admit one --ssh one -z a""",
-           0, "nothing changed")
+    for answer, text in (("true", "this release"), ("printf %09000d 1", "0001"),
+                         ("echo Use the account admin; exit 142", "account admin")):
+        expect(f"the answer of {answer} is shown", f"FAULT='{answer}' kith admit x --ssh two", 6, text)
+    expect("a login script may print",
+           r"""FAULT='printf "\33[31mhi\n\0\1"; exec "$@"' kith admit one --ssh one -z a""", 0, "ready")
     expect("a member gets no second name", "kith admit x --ssh one", 6, "identity of one")
     for options in ("-z b", "-z a --service web", "-z a --no-events"):
-        expect(f"a repeat with {options} is refused", f"kith admit one --ssh one {options}", 6, "RIGHTS")
-    for cluster, text in (("lab", "another cluster"), ("prod", "signing log")):
+        expect(f"a repeat with {options} is refused", f"kith admit one --ssh one {options}", 6, "--reissue")
+    for cluster, text in (("lab", "another cluster"), ("prod", "another authority")):
         on("admin", f"kith init {cluster} --no-member --seed 127.0.0.1 -a other-{cluster}")
         expect(f"so is another authority of {cluster}", f"kith admit one --ssh one -a other-{cluster}",
                6, text)
@@ -144,13 +183,141 @@ def via():
     expect("KITH_VIA selects a member", "KITH_VIA=one kith members one", 0, "here")
     expect("but not for an offline verb", "KITH_VIA=one kith issued && test ! -s calls", 0, "admitted")
     expect("a verb for this host refuses it", "KITH_VIA=one kith leave --permanent", 2, "this host")
-    expect("--socket is then the member's", "kith --via one -s /run/none", 3, "kithd through one")
+    expect("--socket is then the member's", "kith --via one -s /run/none", 3, "kithd at /run/none")
+    denied = "FAULT='exec setpriv --bounding-set -all kith remote -s closed/socket'"
+    expect("a denied socket counts as unreachable", f"mkdir -m 0 closed; {denied} kith --via one", 3,
+           "not allowed")
     expect("a failed login is reported", "kith --via nobody@one", 3, "connection to nobody@one")
-    expect("a killed command leaves no ssh and no file", """
-        AT=1 FAULT='echo $$ >ssh.pid; exec "$@"' kith stats --every 1s --via one >seen &
+    expect("seeds need no login", "KITH_VIA=nobody@one kith authority seeds", 0, "")
+    expect("an address may have a scope", "FAULT='exit 255' kith --via root@fe80::1%lo", 3, "connection")
+    expect("--timeout ends a login", "FAULT='exec sleep 100' kith --via one -t 200ms", 3, "time ran out")
+    expect("a killed command leaves no ssh", """
+        FAULT='echo $$ >ssh.pid; exec "$@"' kith stats --every 1s --via one >seen &
         until test -s seen; do sleep 0.05; done; kill -9 $!
-        while grep -qs '^State:.[^Z]' /proc/$(cat ssh.pid)/status; do sleep 0.05; done
-        directory=$(grep -o '/tmp/kith[.][^/]*' calls | head -n 1) && test ! -e $directory""", 0, "")
+        while grep -qs '^State:.[^Z]' /proc/$(cat ssh.pid)/status; do sleep 0.05; done""", 0, "")
+    for verb in ("wait 'members>=99' --for 1h", "undrain --wait --for 1h", "services --on-change true"):
+        expect(f"{verb} ends with its ssh", f"{cut('connect')} kith {verb} --via one", 3, "ssh has no")
+    expect("an earlier release is reached by forwarding", f"{OLDER} kith members --via one", 0, "here")
+    on("admin", """sed -i.all 's/^/command="cat" /' /lab/key.pub""")
+    expect("so is an account whose forced command never exits", "kith members --via one -t 12s", 0, "here")
+    on("admin", "mv /lab/key.pub.all /lab/key.pub")
+    expect("ssh gets a time limit", "kith members --via two && cat calls", 0, "-oConnectTimeout=10")
+    on("admin", "printf '%s\\n' 'RemoteCommand false' 'RequestTTY force' 'ConnectTimeout 77' "
+                "'ServerAliveInterval 77' 'LocalForward /none/socket /run/none' 'ExitOnForwardFailure yes' "
+                ">>/lab/ssh_config")
+    expect("unless the user has one; settings for a terminal session do no harm, nor a ban on forwarding",
+           "kith members --via two && ! grep -e Timeout -e Alive calls", 0, "here")
+
+
+def change_key(*hosts):
+    old = on("one", "kith key list -p").split()[0]
+    on("admin", "kith key new >new.key")
+    for step in ("add /lab/admin/new.key", "add --first /lab/admin/new.key", f"drop {old}"):
+        for host in hosts:
+            on(host, f"kith key {step}" + " -a prod.authority" * (host == "admin"))
+
+
+def keys_and_seeds(lab):
+    admit, backup = "kith admit b --ssh two", "kith admit b --ssh two -a backup/prod.authority"
+    files = f"cat {STATE}/cluster.join"
+    reinstall("two")
+    on("admin", "mkdir backup; cp -p prod.* backup")
+    change_key("one", "admin")
+    on("admin", f"{admit} && kith authority seeds 127.0.0.1:1 -a backup/prod.authority")
+    offline = "kith admit x -a backup/prod.authority"
+    expect("an identity file's key is checked through KITH_VIA", f"KITH_VIA=one {offline}", 6, "key copy")
+    expect("but needs no login", f"KITH_VIA=nobody@one {offline} >/dev/null", 0, "unchecked")
+    before = on("two", files)
+    said = on("admin", backup)
+    check("an old backup accepts a later host, and leaves it its key and seeds", on("two", files) == before
+          and all(text in said for text in ("keeps its seeds", "keeps its cluster key", "ready")), said)
+    change_key("one", "admin")
+    expect("a running host that has missed a new key is not ready", f"{backup} -t 2s", 6, "no peer accepts")
+    check("and a key that does not help is taken back", re.findall("cluster-key.*", on("two", files))
+          == re.findall("cluster-key.*", before))
+    expect("the right file mends it", admit, 0, "b: cluster keys updated\nb is a ready")
+    change_key("one", "admin")
+    on("two", f'sed -i "/^cluster-key/c cluster-key = $(cat /lab/admin/new.key)" {STATE}/cluster.join')
+    expect("kithd takes a key that is only stored", admit, 0, "cluster keys updated")
+    on("admin", f"kith authority seeds {lab.hosts[0].seed()}")
+    expect("a healthy host takes a further seed", f"{admit} --seed 127.0.0.1:2", 0, "seeds updated")
+    check("beside its own", lab.hosts[1].seed() in on("two", files))
+    expect("a repeat without --seed keeps them", admit, 0, "nothing changed")
+    on("admin", f"{admit} --reissue")
+    check("--reissue drops them", re.findall("seed = (.*)", on("two", files)) == [lab.hosts[0].seed()])
+
+
+def island(lab):
+    """Each host gets a second daemon, and both daemons of one host miss a rotation."""
+    on("admin", "kith wait 'member b alive' --via one")
+    for name, host in zip(HOSTS, lab.hosts):
+        on("admin", f"kith admit {name}2 --seed {host.seed()} >{name}2.join")
+        on(name, f"kith join /lab/admin/{name}2.join --state second")
+    start = f"{terminal.BUILD}/kithd --state second --socket ./second.sock " \
+            "-o network.listen=0.0.0.0:5490 -o dns.listen= -o http.listen= &"
+    for name in HOSTS:
+        on(name, start)
+        on("two", f"kith wait 'member {name}2 alive'")
+    on("two", "systemctl stop kithd; kill $!; wait $!")
+    on("admin", "kith key rotate --grace 0 --via one")
+    on("two", f"systemctl start kithd; {start}")
+    on("two", "kith wait 'member two2 alive' && kith wait 'members==2'")
+    expect("hosts that accept only each other are mended", "kith admit b --ssh two", 0, "keys updated")
+    for name in HOSTS:
+        on(name, "kith -s ./second.sock leave; wait $!")
+
+
+def certificates():
+    admit = "kith admit b --ssh two --zone c --service db"
+    on("two", "mkdir -p /etc/kith/conf.d; echo typo >/etc/kith/conf.d/bad.conf")
+    expect("--reissue refuses a broken configuration", f"{admit} --reissue", 6, "bad.conf:1")
+    check("and leaves kithd running", "alive" in on("two", "rm /etc/kith/conf.d/bad.conf; kith members b"))
+    expect("--reissue changes the zone", f"{admit} --reissue --renewer", 0, "kithd restarted")
+    on("one", "kith wait 'members==1 where zone=c'")
+    expect("and only once", f"{admit} --reissue", 0, "nothing changed")
+    source = Path(__file__).resolve().parents[1] / "daemon/shifted_clock.c"
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", "clock.so", source, "-ldl"],
+                   cwd=shells["two"].home, check=True)
+    (shells["two"].home / "shift").write_bytes(struct.pack("q", -500 * 86400))
+    on("two", f"{STOP}; rm -f {STATE}/certificate; key=$(kith -q init --identity)\n"
+              "ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=~/clock.so SHIFT_FILE=~/shift "
+              f"kith admit b --key $key -a /lab/admin/prod.authority >{STATE}/cluster.join")
+    expect("an expired host needs the flag", admit, 6, "expired")
+    expect("which revives it", f"{admit} --reissue", 0, "ready member")
+    on("admin", f"! {cut('install whole')} {admit} --no-events --reissue")
+    check("a lost connection leaves no kithd stopped", "alive" in on("two", "kith members b"))
+    lost = json.loads(on("two", "kith authority list --json"))["authorities"][0]
+    on("two", f"printf '[security]\\nauthority = {lost['key']}\\n' >/etc/kith/conf.d/pin.conf")
+    on("admin", "seed=$(kith authority seeds); mkdir lost; mv prod.* lost; "
+                "kith init prod --no-member --seed $seed")
+    expect("a seed moves to a new authority, and its old renewer is named",
+           "kith admit one --ssh one -z a --reissue", 0, "does not accept the renewer")
+    said = on("admin", f"{admit} --reissue --renewer")
+    check("the next host joins it, with a new renewer", "renewer installed\nb is a ready" in said, said)
+    check("and a pin of the lost key is named", re.findall("trusts authority (.*)", said) == [lost["id"]])
+    on("two", "rm /etc/kith/conf.d/pin.conf; kith renew --auto")
+    reinstall("two")
+    expect("a second live host of a name is reported", "kith admit one --ssh two", 0, "also called one")
+
+
+def retired_file():
+    admit, old = "kith admit c --ssh two --reissue", "-a before/prod.authority"
+    reinstall("two")
+    on("admin", "mkdir before; cp -p prod.* before; "
+                "kith authority vouch heir --vouches --external --via one && "
+                f"kith admit one --ssh one -z a --reissue -a heir.authority && {admit} -a heir.authority")
+    on("admin", "kith authority retire --heir heir.authority --expel -a prod.authority --via two")
+    before = on("two", f"cat {STATE}/cluster.join")
+    expect("a retired authority signs nothing for a running host", f"{admit} {old}", 6, "is retired")
+    expect("nor an identity file", f"KITH_VIA=two kith admit x {old}", 6, "is retired")
+    on("one", "until kith authority list | grep retired; do sleep 0.1; done")
+    on("two", "systemctl stop kithd")
+    expect("its own log protects a stopped host", f"{admit} -a prod.authority", 6, "is retired")
+    check("which keeps its certificate", on("two", f"cat {STATE}/cluster.join") == before)
+    status, output = shells["admin"].run(f"{admit} {old}")
+    check("with an earlier copy, the host is not called ready", status != 0, output.read_text())
+    on("two", f"flock {STATE}/lock rm -f kithd.pid")
+    expect("and the heir mends it", f"{admit} -a heir.authority", 0, "ready member")
 
 
 def over_ssh(lab):
@@ -161,8 +328,13 @@ def over_ssh(lab):
         set_up(lab, Path(lab.directory.name, "ssh"))
         first_host(lab)
         interruptions()
+        older_host()
+        keys_and_seeds(lab)
+        island(lab)
         bad_input()
+        certificates()
         via()
+        retired_file()
     finally:
         for shell in shells.values():
             shell.close()

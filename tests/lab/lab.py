@@ -107,7 +107,8 @@ class Net:
     def __init__(self, count, seed):
         # pylint: disable=consider-using-with
         self.switch = subprocess.Popen([SWITCH, str(count), str(seed)], stdin=subprocess.PIPE,
-                                       stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                                       stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                                       start_new_session=True)  # Linux shares processors out by session
         words = self.switch.stdout.readline().split()
         if not words:
             reason = self.switch.stderr.read().strip()

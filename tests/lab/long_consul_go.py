@@ -158,6 +158,10 @@ def services(pair):
                   ("Agent.DisableServiceMaintenance", "web-a"),
                   ("Agent.EnableNodeMaintenance", "new disk"), ("Agent.DisableNodeMaintenance",)]:
         pair.write(*write)
+        if write[0].startswith("Agent.Disable"):
+            status = pair.kith.get("Agent.Checks")["service:web-a"]["Status"]
+            check("unlike Consul, kithd needs a new report after maintenance", status == "critical", status)
+            pair.write("Agent.PassTTL", "service:web-a", "up")
         read_all(pair)
     pair.gives(["web-a", "web-b"], ids, "Health.Service", "web", "", True)
     pair.gives([], list, "Catalog.Connect", "web")

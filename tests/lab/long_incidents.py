@@ -56,7 +56,7 @@ def stall(lab):
         check("also over HTTP", request(host, "POST", "/kith/v1/reload", "stall-http")[0] == 503)
         check("kith history times out", failure(host.kith("history"))[1:] == ("timeout", 5))
         check("kith status shows the stall", "history_behind" in problems(host))
-        for _ in range(2000):
+        for _ in range(3200):  # the names alone exceed the backlog of 768 KiB
             request(host, "POST", "/kith/v1/tags", None, {"unset": ["x" * 250]})
     wait_for(lambda: entries(host, event="gap"), 30, "dropped entries are counted")
     check("no member failed", lab.failures() == failures)

@@ -23,12 +23,7 @@ BUILD = Path(lab.BUILD).resolve()
 BOUND_S = 120  # for one command; longer than the waits in the examples
 STAND_INS = {
     "ssh": """
-        forward=
-        while case $1 in -L*) forward=${1#-L} ;; -*) ;; *) false ;; esac; do shift; done
-        if [ -n "$forward" ]; then
-            socket=$(ssh "$1" realpath -e "${forward#*:}") || exit
-            exec ln -s "/lab/${1#root@}.root$socket" "${forward%:*}"
-        fi
+        while case $1 in -G) exit ;; -*) ;; *) false ;; esac; do shift; done
         HOME=/lab/${1#root@}
         shift
         unset KITH_SOCKET KITH_VIA

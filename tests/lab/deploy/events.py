@@ -219,7 +219,8 @@ async def power(site):
     async with site.disturbing(victim):
         async with victim.job:
             sent = await site.strike(victim, cut)
-            await site.front.run(f"kith wait 'member {victim.name} failed' --for 55s")
+            # The proxies' kithd may never run for as long as a verdict takes.
+            await site.backends[1].run(f"kith wait 'member {victim.name} failed' --for 55s")
             await boot(site, victim)
         await site.settle()
     return sent

@@ -72,10 +72,14 @@ class Nginx(Proxy):
 
 
 class Traefik(Proxy):
-    needs, port = {"traefik": "conda-forge: traefik"}, 8003
+    needs, port = {"traefik": "conda-forge: traefik", "openssl": "Debian: openssl"}, 8003
 
     async def start(self):
-        self.machine.write("traefik.yml", recipe("kith-consul.7", "Traefik") + f"""
+        await self.machine.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=w -keyout key -out crt")
+        self.machine.write("tls.yml",
+                           "tls: {stores: {default: {defaultCertificate: {certFile: crt, keyFile: key}}}}")
+        providers = recipe("kith-consul.7", "Traefik").replace(":", ":\n  file: {filename: tls.yml}", 1)
+        self.machine.write("traefik.yml", providers + f"""
 global: {{checkNewVersion: false, sendAnonymousUsage: false}}
 log: {{noColor: true}}
 entryPoints: {{web: {{address: '127.0.0.1:{self.port}'}}}}

@@ -4,7 +4,9 @@
 import asyncio
 import collections
 import ctypes
+import functools
 import multiprocessing
+import os
 import shutil
 import signal
 import statistics
@@ -15,6 +17,9 @@ import traceback
 from deploy.backends import KINDS
 from deploy.events import EVENTS, Site
 from lab import Lab, Net, Unavailable, _ready, check, finish, say, skip
+
+# Without processor time to spare, the labs would measure their own delays.
+LABS_MAX = 3 * len(os.sched_getaffinity(0))
 
 Plan = collections.namedtuple("Plan", "kind condition events")
 Result = collections.namedtuple("Result", "plan event requests restarts faults")
@@ -117,14 +122,14 @@ def run(plans, proxies, runs=1):
         print(f"1..0 # SKIP {reason}")
         return
     proxies, results = list(filter(is_installed, proxies)), []
-    for _ in range(runs if proxies else 0):
-        with multiprocessing.get_context("fork").Pool(len(plans)) as pool:
-            latest = sum(pool.starmap(run_plan, [(plan, proxies) for plan in plans], 1), [])
-            pool.close()
-            pool.join()
-        for plan, event, requests, restarts, faults in latest:
-            check(f"{event}, {plan.kind}, {plan.condition}: {failures(requests)} of {len(requests)} "
-                  f"requests fail, with {restarts} restarts of kithd", not faults, "\n".join(faults))
-        results += latest
+    plans = plans * runs if proxies else []
+    with multiprocessing.get_context("fork").Pool(LABS_MAX) as pool:
+        for latest in pool.imap(functools.partial(run_plan, proxies=proxies), plans):
+            for plan, event, requests, restarts, faults in latest:
+                check(f"{event}, {plan.kind}, {plan.condition}: {failures(requests)} of {len(requests)} "
+                      f"requests fail, with {restarts} restarts of kithd", not faults, "\n".join(faults))
+            results += latest
+        pool.close()
+        pool.join()
     print_table(results, proxies)
     finish()

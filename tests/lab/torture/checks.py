@@ -231,12 +231,13 @@ def history_agrees(d, services):
                 f"the last entry of {key} at {d.name} is {reason!r}, but it is {services.get(key)}")
 
 
-def nothing_warns(d):
+def nothing_warns(d, is_rotating):
     found = problems(d)
     is_pending = d.settings["max_members"] != d.started_with["max_members"]
     require(bool(found.pop("restart_needed", None)) == is_pending, "3 true: settings that need a restart",
             f"{d.name} started with {d.started_with} and has {d.settings}")
     asked_for = ["host_drained", "check_failing", "service_unavailable"]  # by drains and reports
+    asked_for += ["rotation_unfinished"] * is_rotating
     for code in [*asked_for, *["duplicate_identity"] * ("rewound" in d.excuses and not has_rival(d))]:
         found.pop(code, None)
     require(not found, f"3 true: warning {min(found, default='')}", f"{d.name}: {found}")
@@ -296,7 +297,7 @@ def look(c, asked):
     trust_is_kept(c)
     events_are_handled(c)
     for d in c.daemons:
-        nothing_warns(d)
+        nothing_warns(d, c.is_rotating)
         watchers_agree(c, d, tags, services)
         history_agrees(d, services)
         logs_are_text(d)

@@ -34,7 +34,7 @@ class Cluster(contextlib.AbstractContextManager):
         self.events, self.routes, self.log = Events(), {}, []
         self.revoked = {}  # {member id: the daemon that stored its revocation, or None if in doubt}
         self.improvements, self.new_notes = collections.Counter(), collections.Counter()
-        self.is_network_sound = True
+        self.is_network_sound, self.is_rotating = True, False
 
     def __exit__(self, *_):
         for daemon in self.daemons:

@@ -405,6 +405,14 @@ def change_key_over_rpc(c, d, rng):
     require(reply.outcome not in (KEPT, VOLATILE), "3 true: a key changes over RPC", reply)
 
 
+@step(1, "kith.rotate")
+def rotate_key(c, d, _):
+    """A fault may end the rotation at any step, and the rules must hold all the same."""
+    done = calls.kith("-s", d.socket, "-j", "-t", "2s", "key", "rotate", *c.authority, cwd=c.top)
+    c.is_rotating = done.returncode != 0
+    c.note(f"  {d.name} rotates the cluster key: {done.stdout}")
+
+
 @step(2, "kith.renew")
 def renew(c, d, rng):
     """The new certificate is kept once its host's disk is sound; until then kith status must say so."""
