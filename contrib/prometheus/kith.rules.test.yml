@@ -52,6 +52,27 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, severity: info}
             exp_annotations: {summary: "1 members of prod announced a restart and are not back"}
+  # Two clusters have a host a. A drained host stops, and later an undrained one.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_node_info{instance="a",cluster="lab"}', values: '1x60'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_members_not_restarted{instance="b"}', values: '1x29 2x30'}
+      - {series: 'kith_members_absent{instance="a",reason="overdue"}', values: '0x29 1x30'}
+      - {series: 'kith_members_absent{instance="b",reason="overdue"}', values: '0x29 1x30'}
+    alert_rule_test:
+      - {alertname: KithMemberOverdue, eval_time: 29m}
+      - alertname: KithMemberOverdue
+        eval_time: 46m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "1 undrained members of prod failed to restart"}
+      - alertname: KithInstanceShared
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {instance: a}
+            exp_annotations: {summary: "several hosts have the label instance=a: add __meta_kith_cluster to it"}
   # One member announces its stop, and later another one crashes.
   - interval: 1m
     input_series:

@@ -5,6 +5,16 @@
 groups:
   - name: kith
     rules:
+      # Two hosts with one instance label mix their series, and would make each join below fail.
+      - record: instance:kith_node_info:unique
+        expr: kith_node_info unless on (instance) count by (instance) (kith_node_info) > 1
+
+      - alert: KithInstanceShared
+        expr: count by (instance) (kith_node_info) > 1
+        for: 10m
+        annotations:
+          summary: "several hosts have the label instance={{ $labels.instance }}: add __meta_kith_cluster to it"
+
       - alert: KithUnreachable
         expr: up{job="kith"} == 0
         for: 5m
@@ -16,28 +26,37 @@ groups:
         expr: >
           count by (cluster, code) (
             kith_problems{severity="fault",
-              code!~"members?_failed|member_quarantined|member_expired|isolated|self_unhealthy|names_shared",
+              code!~"members?_failed|member_(overdue|quarantined|expired)|isolated|self_unhealthy|names_shared",
               code!~"certificate_expires|renewal_overdue|clock_differs|duplicate_identity|reload_failed"}
-            * on (instance) group_left (cluster) kith_node_info)
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
         for: 5m
         annotations:
           summary: "{{ $value }} hosts of {{ $labels.cluster }} report {{ $labels.code }}: kith status --all names them"
 
       - alert: KithMemberFailed
-        # An announced stop is no failure, nor is a replaced host. An older kithd lacks those metrics.
+        # This equals kith_members_absent{reason="failed"}, in terms that each older kithd has too.
         expr: >
           max by (cluster) (
             (kith_members{state="failed"} - on (instance) kith_members_offline - on (instance) kith_members_replaced
              or on (instance) kith_members{state="failed"} - on (instance) kith_members_offline
              or on (instance) kith_members{state="failed"})
-            * on (instance) group_left (cluster) kith_node_info) > 0
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
         for: 15m
         annotations:
           summary: "{{ $value }} members of {{ $labels.cluster }} have failed: kith status lists them"
 
+      - alert: KithMemberOverdue
+        expr: >
+          max by (cluster) (kith_members_absent{reason="overdue"}
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
+        for: 15m
+        annotations:
+          summary: "{{ $value }} undrained members of {{ $labels.cluster }} failed to restart"
+
       - alert: KithMemberNotRestarted
         expr: >
-          max by (cluster) (kith_members_not_restarted * on (instance) group_left (cluster) kith_node_info) > 0
+          max by (cluster) (kith_members_not_restarted
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
         for: 1h
         labels:
           severity: info
@@ -45,7 +64,9 @@ groups:
           summary: "{{ $value }} members of {{ $labels.cluster }} announced a restart and are not back"
 
       - alert: KithMemberFlaps
-        expr: max by (cluster) (kith_members_quarantined * on (instance) group_left (cluster) kith_node_info) > 0
+        expr: >
+          max by (cluster) (kith_members_quarantined
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
         annotations:
           summary: "{{ $value }} members of {{ $labels.cluster }} are quarantined for flapping"
 
@@ -57,8 +78,8 @@ groups:
 
       - alert: KithViewsDiffer
         expr: >
-          max by (cluster) (kith_view_digest * on (instance) group_left (cluster) kith_node_info)
-          != min by (cluster) (kith_view_digest * on (instance) group_left (cluster) kith_node_info)
+          max by (cluster) (kith_view_digest * on (instance) group_left (cluster) instance:kith_node_info:unique)
+          != min by (cluster) (kith_view_digest * on (instance) group_left (cluster) instance:kith_node_info:unique)
         for: 10m
         annotations:
           summary: "the hosts of {{ $labels.cluster }} disagree about members or services"
@@ -86,18 +107,22 @@ groups:
           min by (cluster, kind) (
             (kith_next_expiry_timestamp_seconds{kind!="ticket"} - time() < 14 * 86400
              or kith_next_expiry_timestamp_seconds{kind="ticket"} - time() < 86400)
-            * on (instance) group_left (cluster) kith_node_info)
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
         annotations:
           summary: "a {{ $labels.kind }} in {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}: kith status names it"
 
       - alert: KithRenewalOverdue
-        expr: max by (cluster) (kith_renewals_overdue * on (instance) group_left (cluster) kith_node_info) > 0
+        expr: >
+          max by (cluster) (kith_renewals_overdue
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
         for: 3h
         annotations:
           summary: "{{ $value }} renewals in {{ $labels.cluster }} are overdue: check the renewers"
 
       - alert: KithMemberExpired
-        expr: max by (cluster) (kith_members_expired * on (instance) group_left (cluster) kith_node_info) > 0
+        expr: >
+          max by (cluster) (kith_members_expired
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
         annotations:
           summary: "{{ $value }} members of {{ $labels.cluster }} were dropped because their certificates expired"
 
@@ -119,7 +144,9 @@ groups:
           summary: "two processes run under the identity of {{ $labels.instance }}"
 
       - alert: KithNameConflict
-        expr: max by (cluster) (kith_members_name_conflicts * on (instance) group_left (cluster) kith_node_info) > 0
+        expr: >
+          max by (cluster) (kith_members_name_conflicts
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
         for: 10m
         annotations:
           summary: "{{ $value }} members of {{ $labels.cluster }} have another member's name: run kith status"
@@ -130,7 +157,9 @@ groups:
           summary: "{{ $labels.instance }} failed to reload and uses its previous configuration: run kithd --check"
 
       - alert: KithServiceDown
-        expr: sum by (cluster, service) (kith_service_up * on (instance) group_left (cluster) kith_node_info) == 0
+        expr: >
+          sum by (cluster, service) (kith_service_up
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) == 0
         for: 5m
         annotations:
           summary: "no instance of {{ $labels.service }} in {{ $labels.cluster }} is usable"
