@@ -27,6 +27,7 @@ dist_man_MANS += \
 	%D%/kith-sim.1 \
 	%D%/kith-threats.7 \
 	%D%/kith-troubleshooting.7 \
+	%D%/kith-upgrade.7 \
 	%D%/kith.1 \
 	%D%/kith.conf.5 \
 	%D%/kithd.8 \
