@@ -285,7 +285,8 @@ def certificates():
     expect("an expired host needs the flag", admit, 6, "expired")
     expect("which revives it", f"{admit} --reissue", 0, "ready member")
     on("admin", f"! {cut('install whole')} {admit} --no-events --reissue")
-    check("a lost connection leaves no kithd stopped", "alive" in on("two", "kith members b"))
+    check("a lost connection leaves no kithd stopped",
+          "alive" in on("two", "kith wait ready && kith members b"))
     lost = json.loads(on("two", "kith authority list --json"))["authorities"][0]
     on("two", f"printf '[security]\\nauthority = {lost['key']}\\n' >/etc/kith/conf.d/pin.conf")
     on("admin", "seed=$(kith authority seeds); mkdir lost; mv prod.* lost; "
