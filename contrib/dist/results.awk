@@ -2,7 +2,7 @@
 #
 # awk [-v strict=yes] -f results.awk LOG...: sums up the logs of contrib/check, which hold TAP or the
 # result lines of make check. It names every skip, prints "N passed, N failed, N skipped" last, and exits
-# with 1 if a test failed.
+# with 1 if a test failed. With -v details=FILE, that file follows the skips, which would hide it.
 #
 # A skip whose reason begins with "by design: " would happen on any machine. This machine causes every
 # other skip, and `strict` counts those as failures.
@@ -44,6 +44,8 @@ END {
 	print_skips("Skipped by design:", intended, intended_count)
 	print_skips("Skipped because of this machine" (strict ? ", which is a failure in CI:" : ":"),
 		forced, forced_count)
+	while (details != "" && (getline line <details) > 0)
+		print "   " line
 	skipped = intended_count
 	if (strict)
 		failed += forced_count
