@@ -207,6 +207,11 @@ int kith_node_tallies(const struct kith_node *n, uint32_t *cursor, struct kith_t
 	return 0;
 }
 
+kith_us kith_node_answered_on_port(const struct kith_node *n)
+{
+	return n->probes->answered_on_port;
+}
+
 void kith_node_view(const struct kith_node *n, struct kith_view *v)
 {
 	const uint32_t *by = n->peers->by_status;

@@ -10,6 +10,7 @@ import ctypes
 import json
 import tempfile
 import time
+from pathlib import Path
 
 from clients import Getent, dig
 from deploy.backends import Drain
@@ -33,9 +34,9 @@ async def firewall(site, verb):
     await asyncio.gather(*(machine.run(command) for machine in site.machines))
 
 
-def instances(host):
+def instances(host, service="web"):
     """Returns whether each host's instance in the answer is stale."""
-    return {row["node"]: row.get("stale", False) for row in host.kith("services", "web")["services"]}
+    return {row["node"]: row.get("stale", False) for row in host.kith("services", service)["services"]}
 
 
 def is_reported(host):
@@ -90,6 +91,30 @@ async def close_port(site, closed_s):
     await asyncio.sleep(opens_at - time.monotonic())
 
 
+async def close_port_beside(site, other):
+    """The other member carries refutations, so hosts return for moments, and an answer can be current."""
+    front, stale = site.front, {site.backends[0].name: True}
+
+    async def turns_stale(when):
+        await wait(lambda: instances(front.host, "only") == stale and is_reported(front.host),
+                   f"{when}, the answer is stale, and the status reports that")
+        check(f"{when}, the host that failed earlier stays out",
+              front.host.kith("services", "old")["total"] == 0)
+
+    conf = Path(other.host.conf).read_text("utf-8") + f"[network]\nlisten = 0.0.0.0:{PORT + 6}\n"
+    other.host.conf = other.write("kith.conf", conf)
+    await other.start_kithd()
+    await front.run(f"kith wait 'member {other.name} alive'")
+    await firewall(site, "add")
+    await turns_stale("beside another port")
+    for machine in site.machines:
+        await machine.restart_kithd(NEW)
+    await turns_stale("after a restart")
+    kill_group(front.host.process)
+    await front.start_kithd()
+    await turns_stale("after a crash")
+
+
 async def open_port(site):
     host = site.front.host
     reader, writer = await asyncio.open_connection("127.0.0.1", 8500)
@@ -111,15 +136,15 @@ async def open_port(site):
                and not is_reported(host), "the answers are current again")
 
 
-async def play(lab, proxies, closed_s):
+async def play(lab, proxies, closed_s, has_other_port):
     site = Site(lab, Drain, proxies, "steady")
-    spare = site.backends.pop()
-    site.machines.remove(spare)
+    spare, other = site.backends[-2:]
+    del site.backends[-2:], site.machines[-2:]
     try:
         await site.start()
         await site.backends[0].run("kith register only:80")
         await fail_earlier(site, spare)
-        await close_port(site, closed_s)
+        await (close_port_beside(site, other) if has_other_port else close_port(site, closed_s))
         await open_port(site)
         await site.settle()
         requests = await site.load.collect()
@@ -128,7 +153,7 @@ async def play(lab, proxies, closed_s):
         say(f"{sum(errors.values())} of {len(requests)} requests failed")
         check("no kithd fails", not lab.casualties(), lab.casualties())
     finally:
-        for machine in [*site.machines, spare]:
+        for machine in [*site.machines, spare, other]:
             machine.power_off()
 
 
@@ -136,14 +161,17 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--closed-s", type=int, default=0,
                         help="close the port this long, with the default timing and all proxies")
-    closed_s = parser.parse_args().closed_s
+    parser.add_argument("--other-port", action="store_true",
+                        help="add a member on another port, which all hosts still reach over TCP")
+    options = parser.parse_args()
+    closed_s = options.closed_s
     _ready()
     proxies = list(filter(is_installed, PROXIES if closed_s else [HAProxy]))
-    with Lab(hosts=5, families="4", cluster=False, conf=CONF + ("" if closed_s else FAST)) as lab:
+    with Lab(hosts=6, families="4", cluster=False, conf=CONF + ("" if closed_s else FAST)) as lab:
         lab.admit(lab.hosts)
         with open(lab.hosts[0].namespace, "rb") as namespace:
             assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
-        asyncio.run(play(lab, proxies, closed_s))
+        asyncio.run(play(lab, proxies, closed_s, options.other_port))
     finish()
 
 

@@ -419,6 +419,11 @@ void kith_node_feedback(const struct kith_node *n, struct kith_feedback *f)
 	*f = n->feedback;
 }
 
+kith_us kith_node_answered_on_port(const struct kith_node *n)
+{
+	return n->port_closed_at != 0 ? n->port_closed_at : n->view.answered;
+}
+
 void kith_node_view(const struct kith_node *n, struct kith_view *v)
 {
 	uint32_t counts[KITH_STATUS_COUNT] = {0};

@@ -32,7 +32,7 @@ struct kith_round *kith_rounds_spare(struct kith_node *n)
 
 bool kith_probes_init(struct kith_node *n)
 {
-	n->probes->answered = KITH_NEVER;
+	n->probes->answered = n->probes->answered_on_port = KITH_NEVER;
 	n->probes->next_seq = 16;
 	return kith_rounds_spare(n) != NULL;
 }

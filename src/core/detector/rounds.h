@@ -59,6 +59,7 @@ struct kith_probes {
 	uint32_t helper;	   /* slot + 1 of who helped last; 0: nobody yet */
 	struct kith_bucket stalls; /* stall reports */
 	kith_us answered;
+	kith_us answered_on_port; /* see kith_node_answered_on_port() */
 	kith_us nacked_at; /* a relay last reported a silent target; 0: never */
 };
 

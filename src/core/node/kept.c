@@ -144,7 +144,9 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 {
 	struct kith_wr w;
 
-	write_head(n, &w, MARK, &n->own->secrets->identity.mid, KITH_STATUS_ALIVE, 0, KITH_NEVER);
+	n->kept->marked_answer_at = n->probes->answered_on_port;
+	write_head(n, &w, MARK, &n->own->secrets->identity.mid, KITH_STATUS_ALIVE, 0,
+		   n->kept->marked_answer_at);
 	for (uint32_t i = 0; i < n->lost->count; i++) {
 		const struct kith_lost_addr *lost = &n->lost->table[i];
 
@@ -167,6 +169,14 @@ static struct kith_service_entry *unkept_offer(const struct kith_node *n, const 
 		if (!os->table[i].is_kept)
 			return &os->table[i];
 	return NULL;
+}
+
+static bool is_mark_due(const struct kith_node *n)
+{
+	const kith_us answered_at = n->probes->answered_on_port;
+
+	return n->kept->marked != kith_now_unix_s(n) || n->lost->is_changed ||
+	       (answered_at != KITH_NEVER && answered_at != n->kept->marked_answer_at);
 }
 
 int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
@@ -196,7 +206,7 @@ int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 		if (!n->words->table[k->at - tombs].is_kept)
 			return word_entry(n, &n->words->table[k->at - tombs], entry);
 	k->at = 0;
-	return k->marked != kith_now_unix_s(n) || n->lost->is_changed ? mark_entry(n, entry) : 0;
+	return is_mark_due(n) ? mark_entry(n, entry) : 0;
 }
 
 void kith_kept_reset(struct kith_node *n)
@@ -204,6 +214,7 @@ void kith_kept_reset(struct kith_node *n)
 	uint32_t i, k;
 
 	n->kept->at = n->kept->marked = 0;
+	n->kept->marked_answer_at = KITH_NEVER;
 	n->lost->is_changed = n->lost->count > 0;
 	for (i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
@@ -271,9 +282,11 @@ static int restore_tomb(struct kith_node *n, const struct head *h, struct kith_r
 	return 0;
 }
 
-/* Only the newest mark has the current list. */
+/* Only the newest mark is current. Before version 1.3, its `since` was 0. */
 static int restore_mark(struct kith_node *n, const struct head *h, struct kith_rd *r)
 {
+	if (!n->kept->has_mark && h->since != 0)
+		n->probes->answered_on_port = monotonic(n, h->since);
 	while (!n->kept->has_mark && kith_rd_left(r) > 0) {
 		struct kith_lost_addr lost = {.addr.family = kith_rd_u8(r)};
 
@@ -540,7 +553,7 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		n->kept->newest = h.written;
 		n->partners->is_informed = is_recent(n, &h);
 		if (h.answered != 0)
-			n->probes->answered = monotonic(n, h.answered);
+			n->probes->answered = n->probes->answered_on_port = monotonic(n, h.answered);
 	}
 	if (h.kind == MARK)
 		return restore_mark(n, &h, &r);

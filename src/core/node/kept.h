@@ -11,6 +11,7 @@
  *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
  *	flag 1: the host was ready (kith_node_set_ready()); flag 2: it was neither ready nor informed
  *	flag 3: the member is restarting and silent
+ *	`since` of a mark: the last answer from a member on this node's port
  *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
  *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32; of a tomb:
  *	epoch, seq, until u32 | leaf u64 | counts until u32, 0 = it does not count; a restored one counts
@@ -37,6 +38,7 @@ struct kith_kept {
 	uint32_t at;     /* of the walk: slots, tombs, words */
 	uint32_t marked; /* unix seconds of the last entry handed out */
 	uint32_t newest; /* `written` of the newest entry restored; 0: none */
+	kith_us marked_answer_at; /* the `since` of the last mark handed out */
 	bool has_mark;   /* a mark was restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };

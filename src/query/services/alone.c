@@ -5,9 +5,11 @@
 
 void kith_alone_init(struct kith_alone *a)
 {
-	*a = (struct kith_alone){
-		.period_us = KITH_SECOND, .contact_at = KITH_NEVER, .resumed_at = KITH_NEVER};
-	kith_list_init(&a->remembered);
+	const struct kith_alone_group empty = {.contact_at = KITH_NEVER, .resumed_at = KITH_NEVER};
+
+	*a = (struct kith_alone){.period_us = KITH_SECOND, .on_port = empty, .others = empty};
+	kith_list_init(&a->on_port.remembered);
+	kith_list_init(&a->others.remembered);
 }
 
 void kith_alone_configure(struct kith_alone *a, bool keeps)
@@ -30,75 +32,112 @@ static bool is_lost(const struct kith_member *m)
 	return m->status == KITH_STATUS_FAILED || (m->unconfirmed && m->status != KITH_STATUS_LEFT);
 }
 
+static struct kith_alone_group *group_of(struct kith_alone *a, const struct kith_member *m)
+{
+	return m->addrs[0].port == a->port ? &a->on_port : &a->others;
+}
+
+static bool is_silence_long(const struct kith_alone *a, kith_us contact_at, kith_us now)
+{
+	return kith_us_elapsed(contact_at, now) >= KITH_ALONE_CUT_PERIODS * a->period_us;
+}
+
+static bool do_only_others_answer(const struct kith_alone *a, const struct kith_alone_group *g)
+{
+	return g->contact_at != KITH_NEVER &&
+	       is_silence_long(a, g->contact_at, a->others.contact_at);
+}
+
 void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 		       const struct kith_listed_member *old)
 {
+	struct kith_alone_group *g = group_of(a, &e->member);
+
 	if (!old->member.silent)
-		e->alone.sound_at = a->contact_at;
+		e->alone.sound_at = g->contact_at;
 	if (!is_lost(&e->member)) {
 		/* A member that flaps must not prolong the cut for ever. */
-		if (kith_list_has(&e->alone.link) && old->member.since <= a->resumed_at)
-			a->returned_at = a->contact_at;
+		if (kith_list_has(&e->alone.link) && old->member.since <= g->resumed_at)
+			g->returned_at = g->contact_at;
 		kith_list_remove(&e->alone.link);
 		return;
 	}
 	if (is_lost(&old->member) || old->member.status == KITH_STATUS_LEFT ||
 	    old->tenure.is_replaced)
 		return;
-	/* A peer's report shows contact, but after a cut it may be about that cut. */
-	if (e->member.status != KITH_STATUS_FAILED && !a->is_cut)
+	/* A peer's report shows contact, unless only other ports answer. After a cut, it may be
+	 * about that cut. */
+	if (e->member.status != KITH_STATUS_FAILED && !g->is_cut && !do_only_others_answer(a, g))
 		return;
-	e->alone.was_silent = e->alone.sound_at != a->contact_at;
-	kith_list_append(&a->remembered, &e->alone.link);
+	e->alone.was_silent = e->alone.sound_at != g->contact_at;
+	kith_list_append(&g->remembered, &e->alone.link);
 }
 
 /* The snapshot has both times in whole seconds. */
 void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e)
 {
-	if (!is_lost(&e->member) || e->member.since <= a->contact_at - KITH_SECOND)
+	struct kith_alone_group *g = group_of(a, &e->member);
+
+	if (!is_lost(&e->member) || e->member.since <= g->contact_at - KITH_SECOND)
 		return;
-	kith_list_append(&a->remembered, &e->alone.link);
+	kith_list_append(&g->remembered, &e->alone.link);
 	a->must_publish |= a->keeps;
 }
 
 /* --- the host --- */
 
-static bool is_unanswered(const struct kith_alone *a, kith_us now)
+static uint32_t count_present(const struct kith_view *v)
 {
-	return kith_us_elapsed(a->contact_at, now) >= KITH_ALONE_CUT_PERIODS * a->period_us;
+	return v->alive + v->suspect + v->restarting;
 }
 
-bool kith_alone_is_due(const struct kith_directory *d, const struct kith_view *v)
+/* While other members answer, a member of the group may wait two cycles for its probe. */
+static bool is_unanswered(const struct kith_alone *a, const struct kith_alone_group *g,
+			  const struct kith_view *v, kith_us now)
+{
+	return is_silence_long(a, a->others.contact_at, now) ||
+	       is_silence_long(a, g->contact_at, now - 2 * a->period_us * count_present(v));
+}
+
+static bool is_group_due(const struct kith_directory *d, const struct kith_alone_group *g,
+			 const struct kith_view *v)
 {
 	const struct kith_alone *a = &d->alone;
 	struct kith_member self;
 
-	if (kith_list_is_empty(&a->remembered))
+	if (kith_list_is_empty(&g->remembered))
 		return false;
 	kith_node_self(d->node, &self); /* a node always hears itself */
-	return a->must_publish || a->contact_at != v->answered ||
-	       (!a->is_cut && is_unanswered(a, self.heard));
+	return a->must_publish || a->others.contact_at != v->answered ||
+	       (!g->is_cut && is_unanswered(a, g, v, self.heard));
+}
+
+bool kith_alone_is_due(const struct kith_directory *d, const struct kith_view *v)
+{
+	return is_group_due(d, &d->alone.on_port, v) || is_group_due(d, &d->alone.others, v);
 }
 
 /* Records an answer to a probe. Returns whether the remembered failures count from now on. */
-static bool note_contact(struct kith_alone *a, kith_us at)
+static bool note_contact(const struct kith_alone *a, struct kith_alone_group *g,
+			 const struct kith_view *v, kith_us at)
 {
-	if (a->is_cut && (a->resumed_at == KITH_NEVER || is_unanswered(a, at)))
-		a->resumed_at = a->returned_at = at;
-	a->contact_at = at;
-	return !a->is_cut || at - a->returned_at >= KITH_ALONE_RETURN_PERIODS * a->period_us;
+	if (g->contact_at == at)
+		return false;
+	if (g->is_cut && (g->resumed_at == KITH_NEVER || is_unanswered(a, g, v, at)))
+		g->resumed_at = g->returned_at = at;
+	g->contact_at = at;
+	return !g->is_cut || at - g->returned_at >= KITH_ALONE_RETURN_PERIODS * a->period_us;
 }
 
-void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
-		      kith_alone_publish_f *publish)
+static void begin_group(struct kith_directory *d, struct kith_alone_group *g, bool forgets,
+			kith_alone_publish_f *publish)
 {
 	struct kith_alone *a = &d->alone;
-	const bool forgets = a->contact_at != v->answered && note_contact(a, v->answered);
 	const bool publishes = a->must_publish || (forgets && a->keeps);
 
 	if (!forgets && !publishes)
 		return;
-	for (struct kith_link *at = a->remembered.next, *next; at != &a->remembered; at = next) {
+	for (struct kith_link *at = g->remembered.next, *next; at != &g->remembered; at = next) {
 		struct kith_listed_member *e =
 			KITH_CONTAINER(at, struct kith_listed_member, alone.link);
 
@@ -110,17 +149,33 @@ void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
 			a->has_news = true;
 		}
 	}
+}
+
+/* The others come last, because their contact shows a gap in all answers. */
+void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
+		      kith_alone_publish_f *publish)
+{
+	struct kith_alone *a = &d->alone;
+	const kith_us on_port_at = kith_node_answered_on_port(d->node);
+
+	begin_group(d, &a->on_port, note_contact(a, &a->on_port, v, on_port_at), publish);
+	begin_group(d, &a->others, note_contact(a, &a->others, v, v->answered), publish);
 	a->must_publish = false;
+}
+
+static void end_group(struct kith_directory *d, struct kith_alone_group *g,
+		      const struct kith_view *v)
+{
+	if (kith_list_is_empty(&g->remembered)) {
+		g->is_cut = false;
+		g->resumed_at = KITH_NEVER;
+	} else if (is_unanswered(&d->alone, g, v, d->names.now) || count_present(v) <= 1) {
+		g->is_cut = true;
+	}
 }
 
 void kith_alone_end(struct kith_directory *d, const struct kith_view *v)
 {
-	struct kith_alone *a = &d->alone;
-
-	if (kith_list_is_empty(&a->remembered)) {
-		a->is_cut = false;
-		a->resumed_at = KITH_NEVER;
-	} else if (is_unanswered(a, d->names.now) || v->alive + v->suspect + v->restarting <= 1) {
-		a->is_cut = true;
-	}
+	end_group(d, &d->alone.on_port, v);
+	end_group(d, &d->alone.others, v);
 }

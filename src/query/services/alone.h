@@ -8,6 +8,9 @@
  * Members fail one by one, long before the host can know that it is alone, so every failure starts
  * as remembered. They also return one by one, so after a cut the first answers end nothing.
  *
+ * A firewall can close this host's port while an embedded member still answers on another. So the
+ * members on this host's port form a group of their own, for which only their answers count.
+ *
  * This runs whatever the setting is, so that an operator can turn it on during an outage.
  */
 #ifndef KITH_QUERY_ALONE_H
@@ -28,21 +31,26 @@ struct kith_listed_member;
 enum kith_memory { KITH_MEMORY_NONE, KITH_MEMORY_UP, KITH_MEMORY_SILENT };
 
 struct kith_alone_member {
-	struct kith_link link; /* in kith_alone.remembered */
+	struct kith_link link; /* in kith_alone_group.remembered */
 	kith_us sound_at;      /* the host's last contact before the member fell silent */
 	bool was_silent;
 };
 
-struct kith_alone {
-	bool keeps; /* answers.when-alone */
+struct kith_alone_group {
 	bool is_cut;
-	bool must_publish; /* the instances of the remembered members are out of date */
-	bool has_news;	   /* answers may have changed without an event; the reader clears it */
-	kith_us period_us;
-	kith_us contact_at;  /* the last answer to a probe, or KITH_NEVER */
+	kith_us contact_at;  /* the last answer that counts for the group, or KITH_NEVER */
 	kith_us resumed_at;  /* the first answer after the cut, or KITH_NEVER */
 	kith_us returned_at; /* that answer, or the last return of a member since */
 	struct kith_link remembered;
+};
+
+struct kith_alone {
+	bool keeps;	   /* answers.when-alone */
+	bool must_publish; /* the instances of the remembered members are out of date */
+	bool has_news;	   /* answers may have changed without an event; the reader clears it */
+	uint16_t port;	   /* of this host */
+	kith_us period_us;
+	struct kith_alone_group on_port, others; /* for the others, every answer counts */
 };
 
 void kith_alone_init(struct kith_alone *a);
@@ -51,7 +59,7 @@ void kith_alone_configure(struct kith_alone *a, bool keeps);
 /* Returns whether the answers rest on old knowledge. The node must then retain failed members. */
 static inline bool kith_alone_is_keeping(const struct kith_alone *a)
 {
-	return a->keeps && a->is_cut;
+	return a->keeps && (a->on_port.is_cut || a->others.is_cut);
 }
 
 /* The rest is for the directory. */

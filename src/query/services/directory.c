@@ -129,6 +129,7 @@ int kith_directory_update(struct kith_directory *d)
 	kith_node_view(d->node, &v);
 	kith_node_self(d->node, &self);
 	d->names.now = self.heard; /* a node always hears itself */
+	d->alone.port = self.addrs[0].port;
 	if (has_just_joined(d, &v))
 		d->names.joined = d->names.now;
 	if (v.started)

@@ -58,6 +58,8 @@ static void what_was_known_is_known_again(void **state)
 	assert_int_equal(fix_count(&f, KITH_OUT_EVENT), 0);
 	assert_int_equal(f.n->stats.signatures_checked, 1); /* our own certificate's */
 	assert_int_equal(f.n->probes->answered, f.now - 1007 * KITH_SECOND);
+	/* No mark has a time, as in release 1.2.0. */
+	assert_int_equal(kith_node_answered_on_port(f.n), f.n->probes->answered);
 
 	assert_int_equal(kith_node_member(f.n, &alive.id.mid, &m), 0);
 	assert_int_equal(m.status, KITH_STATUS_ALIVE);
@@ -478,10 +480,33 @@ static void without_memory_it_is_said_and_tried_again(void **state)
 	fix_end(&f);
 }
 
+static void the_last_answer_on_the_own_port_outlasts_a_restart(void **state)
+{
+	struct person p;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	for (uint8_t number = 1; number <= 2; number++) {
+		f.now += 100 * KITH_SECOND;
+		kith_node_clock(f.n, f.now, unix_ms(&f), true);
+		person_joins(&f, &p, number);
+		f.n->probes->answered = f.now;
+		f.n->probes->answered_on_port = f.now - 30 * KITH_SECOND;
+		(void)keep(&f);
+	}
+	dies_and_starts(&f, 10 * KITH_SECOND);
+	(void)give_all(&f);
+	assert_int_equal(kith_node_answered_on_port(f.n), f.now - 40 * KITH_SECOND);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(what_was_known_is_known_again, empty_disk),
+		cmocka_unit_test_setup(the_last_answer_on_the_own_port_outlasts_a_restart,
+				       empty_disk),
 		cmocka_unit_test_setup(a_suspect_is_asked_anew, empty_disk),
 		cmocka_unit_test_setup(who_is_restored_is_asked_at_once, empty_disk),
 		cmocka_unit_test_setup(a_choice_of_hints_is_asked, empty_disk),

@@ -133,6 +133,39 @@ static void members_have_time_to_return(void **state)
 	assert_false(is_reported());
 }
 
+static void answers_from_another_port_are_no_contact(void **state)
+{
+	(void)state;
+	w.rpc.node->members[1].addrs[0].port = w.rpc.node->members[4].addrs[0].port = 5490;
+	web[1].maintenance = true;
+	w.rpc.node->port_closed_at = w.rpc.node->view.answered;
+	set_status(REMOTE & ~2, KITH_STATUS_FAILED);
+	have_contact(2 * KITH_ALONE_RETURN_PERIODS);
+	w.rpc.node->members[0].heard = w.rpc.t.now;
+	settle();
+	expect(REMOTE & ~0x12, true); /* the failure on the other port counts */
+	assert_true(is_reported());
+
+	w.rpc.node->port_closed_at = 0;
+	set_status(1 << 2, KITH_STATUS_ALIVE);
+	have_contact(KITH_ALONE_RETURN_PERIODS - 2);
+	assert_int_equal(by_dns("web.service.b.kith"), ZONE_B & ~0x10);
+	have_contact(4);
+	assert_int_equal(by_dns("web.service.b.kith"), 0);
+	assert_false(is_reported());
+}
+
+static void a_report_from_another_port_is_no_contact(void **state)
+{
+	(void)state;
+	w.rpc.node->port_closed_at = w.rpc.node->view.answered;
+	have_contact(KITH_ALONE_CUT_PERIODS);
+	w.rpc.node->members[4].unconfirmed = true;
+	settle();
+	set_status(ZONE_B, KITH_STATUS_FAILED);
+	assert_int_equal(by_dns("web.service.b.kith"), ZONE_B);
+}
+
 static void the_setting_works_during_an_outage_and_wakes_watchers(void **state)
 {
 	char request[96];
@@ -229,6 +262,8 @@ int main(void)
 		TEST(an_answer_is_kept_before_the_host_knows_that_it_is_alone),
 		TEST(unanswered_probes_show_a_cut_before_all_members_fail),
 		TEST(members_have_time_to_return),
+		TEST(answers_from_another_port_are_no_contact),
+		TEST(a_report_from_another_port_is_no_contact),
 		TEST(the_setting_works_during_an_outage_and_wakes_watchers),
 		TEST(a_working_entry_of_a_list_goes_first),
 		TEST(breakers_move_a_list_between_stale_entries),
