@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: ISC
 #
 # Closes the gossip port on all hosts for ten minutes, and counts the requests that fail behind HAProxy, nginx
-# and Traefik with answers.when-alone = keep. Takes traefik from the PATH.
+# and Traefik with answers.when-alone = keep. A shorter run has a member on another port. Takes traefik from
+# the PATH.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 make -C "$top_builddir" tests/lab/switch tests/api/router || exit 99
+python3 -B "$top_srcdir/tests/lab/case_alone.py" --other-port --closed-s 60 || exit
 exec python3 -B "$top_srcdir/tests/lab/case_alone.py" --closed-s 600

@@ -91,7 +91,7 @@ async def close_port(site, closed_s):
     await asyncio.sleep(opens_at - time.monotonic())
 
 
-async def close_port_beside(site, other):
+async def close_port_beside(site, other, closed_s):
     """The other member carries refutations, so hosts return for moments, and an answer can be current."""
     front, stale = site.front, {site.backends[0].name: True}
 
@@ -107,6 +107,7 @@ async def close_port_beside(site, other):
     await front.run(f"kith wait 'member {other.name} alive'")
     await firewall(site, "add")
     await turns_stale("beside another port")
+    await asyncio.sleep(closed_s)
     for machine in site.machines:
         await machine.restart_kithd(NEW)
     await turns_stale("after a restart")
@@ -144,7 +145,10 @@ async def play(lab, proxies, closed_s, has_other_port):
         await site.start()
         await site.backends[0].run("kith register only:80")
         await fail_earlier(site, spare)
-        await (close_port_beside(site, other) if has_other_port else close_port(site, closed_s))
+        if has_other_port:
+            await close_port_beside(site, other, closed_s)
+        else:
+            await close_port(site, closed_s)
         await open_port(site)
         await site.settle()
         requests = await site.load.collect()
