@@ -156,6 +156,27 @@ static void ping_a_dead(struct kith_node *n)
 	}
 }
 
+/* Among many members on other ports, the schedule would take minutes to show that this node's port is
+ * open. If no live member shares the port, the search rests until the next failure there. */
+static void check_port(struct kith_node *n)
+{
+	const uint32_t count = n->peers->count;
+	uint32_t from;
+
+	if (n->probes->is_port_checked || n->probes->answered == n->probes->answered_on_port)
+		return;
+	from = kith_rng_below(&n->rng, count);
+	for (uint32_t i = 0; i < count; i++) {
+		struct kith_peer *p = kith_ring_at(n, (from + i) % count);
+
+		if (!p->is_self && p->status == KITH_STATUS_ALIVE && kith_peer_shares_port(n, p)) {
+			(void)kith_queue_round(n, p, KITH_CAUSE_PORT);
+			return;
+		}
+	}
+	n->probes->is_port_checked = true;
+}
+
 /* Far ones have every eighth turn, near ones the others, of which every second is the ring successor's:
  * that bounds how long a member waits for somebody to ask (SWIM's list alone has a long tail). */
 static struct kith_peer *next_target(struct kith_node *n)
@@ -190,6 +211,7 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 		kith_probe_begin(n, p, KITH_CAUSE_PERIOD);
 	if (n->period->turn % 2 == 1)
 		ping_a_dead(n);
+	check_port(n);
 	kith_idle_on_period(n);
 	kith_timer_set(n, &n->period->timer,
 		       kith_schedule_applies(n) ? kith_schedule_next(n, &n->period->slot)

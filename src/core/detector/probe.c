@@ -327,8 +327,10 @@ static void succeed(struct kith_node *n, struct kith_round *r, enum kith_answer_
 		kith_queue_wake(n);
 	}
 	n->probes->answered = n->now;
-	if (p->record->body.addrs[0].port == n->own->body.addrs[0].port)
+	if (kith_peer_shares_port(n, p)) {
 		n->probes->answered_on_port = n->now;
+		n->probes->is_port_checked = true;
+	}
 	if (kith_peer_is_up(p))
 		end_others(n, p);
 	n->rules->answered(n, p, r->begun);

@@ -60,7 +60,8 @@ struct kith_probes {
 	struct kith_bucket stalls; /* stall reports */
 	kith_us answered;
 	kith_us answered_on_port; /* see kith_node_answered_on_port() */
-	kith_us nacked_at; /* a relay last reported a silent target; 0: never */
+	bool is_port_checked;	  /* since the start, and since the last failure on the port */
+	kith_us nacked_at;	  /* a relay last reported a silent target; 0: never */
 };
 
 KITH_MUST_USE bool kith_probes_init(struct kith_node *n);

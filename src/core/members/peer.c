@@ -529,6 +529,11 @@ int kith_peer_lists(const struct kith_peer *p, const struct kith_addr *a)
 	return -1;
 }
 
+bool kith_peer_shares_port(const struct kith_node *n, const struct kith_peer *p)
+{
+	return p->record->body.addrs[0].port == n->own->body.addrs[0].port;
+}
+
 /* --- forgetting ----------------------------------------------------------------------------- */
 
 void kith_peer_reap(struct kith_node *n, struct kith_peer *p)

@@ -146,6 +146,8 @@ void kith_peer_released(struct kith_node *n, const struct kith_peer *p);
 void kith_peer_heard(struct kith_node *n, struct kith_peer *p, const struct kith_addr *from);
 /* The index of `a` in its record, or -1. */
 int kith_peer_lists(const struct kith_peer *p, const struct kith_addr *a);
+/* Returns whether the first addresses of p and of this node have the same port. */
+bool kith_peer_shares_port(const struct kith_node *n, const struct kith_peer *p);
 
 /* Members that are not failed and have not left, this node included. */
 uint32_t kith_peers_present(const struct kith_node *n);

@@ -282,10 +282,11 @@ static int restore_tomb(struct kith_node *n, const struct head *h, struct kith_r
 	return 0;
 }
 
-/* Only the newest mark is current. Before version 1.3, its `since` was 0. */
+/* Only the newest mark is current. Before version 1.3, its `since` was 0. If the port was open, a
+ * later entry has the better time. */
 static int restore_mark(struct kith_node *n, const struct head *h, struct kith_rd *r)
 {
-	if (!n->kept->has_mark && h->since != 0)
+	if (!n->kept->has_mark && h->since != 0 && h->since != h->answered)
 		n->probes->answered_on_port = monotonic(n, h->since);
 	while (!n->kept->has_mark && kith_rd_left(r) > 0) {
 		struct kith_lost_addr lost = {.addr.family = kith_rd_u8(r)};

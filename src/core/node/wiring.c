@@ -15,6 +15,8 @@ static void peer_failed(struct kith_node *n, const struct kith_peer *p)
 {
 	kith_gone_stop_gossip(n, p);
 	kith_catalogue_note_failed(n, p);
+	if (kith_peer_shares_port(n, p))
+		n->probes->is_port_checked = false;
 }
 
 static const struct kith_peer_hooks peer_hooks = {

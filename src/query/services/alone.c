@@ -5,7 +5,8 @@
 
 void kith_alone_init(struct kith_alone *a)
 {
-	const struct kith_alone_group empty = {.contact_at = KITH_NEVER, .resumed_at = KITH_NEVER};
+	const struct kith_alone_group empty = {
+		.contact_at = KITH_NEVER, .doubted_at = KITH_NEVER, .resumed_at = KITH_NEVER};
 
 	*a = (struct kith_alone){.period_us = KITH_SECOND, .on_port = empty, .others = empty};
 	kith_list_init(&a->on_port.remembered);
@@ -70,6 +71,7 @@ void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 	if (e->member.status != KITH_STATUS_FAILED && !g->is_cut && !do_only_others_answer(a, g))
 		return;
 	e->alone.was_silent = e->alone.sound_at != g->contact_at;
+	g->doubted_at = kith_us_min(g->doubted_at, a->others.contact_at);
 	kith_list_append(&g->remembered, &e->alone.link);
 }
 
@@ -81,22 +83,31 @@ void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e)
 	if (!is_lost(&e->member) || e->member.since <= g->contact_at - KITH_SECOND)
 		return;
 	kith_list_append(&g->remembered, &e->alone.link);
+	g->doubted_at = g->contact_at;
 	a->must_publish |= a->keeps;
 }
 
 /* --- the host --- */
 
-static uint32_t count_present(const struct kith_view *v)
-{
-	return v->alive + v->suspect + v->restarting;
-}
-
-/* While other members answer, a member of the group may wait two cycles for its probe. */
-static bool is_unanswered(const struct kith_alone *a, const struct kith_alone_group *g,
-			  const struct kith_view *v, kith_us now)
+/* The group may be probed rarely, but after a failure the node asks it in every period. */
+static bool is_unanswered(const struct kith_alone *a, const struct kith_alone_group *g, kith_us now)
 {
 	return is_silence_long(a, a->others.contact_at, now) ||
-	       is_silence_long(a, g->contact_at, now - 2 * a->period_us * count_present(v));
+	       (g->doubted_at != KITH_NEVER && is_silence_long(a, g->doubted_at, now));
+}
+
+static bool has_offers(const struct kith_alone_group *g)
+{
+	for (struct kith_link *at = g->remembered.next; at != &g->remembered; at = at->next)
+		if (KITH_CONTAINER(at, struct kith_listed_member, alone.link)->offers != NULL)
+			return true;
+	return false;
+}
+
+bool kith_alone_is_keeping(const struct kith_alone *a)
+{
+	return a->keeps && ((a->on_port.is_cut && has_offers(&a->on_port)) ||
+			    (a->others.is_cut && has_offers(&a->others)));
 }
 
 static bool is_group_due(const struct kith_directory *d, const struct kith_alone_group *g,
@@ -109,7 +120,7 @@ static bool is_group_due(const struct kith_directory *d, const struct kith_alone
 		return false;
 	kith_node_self(d->node, &self); /* a node always hears itself */
 	return a->must_publish || a->others.contact_at != v->answered ||
-	       (!g->is_cut && is_unanswered(a, g, v, self.heard));
+	       (!g->is_cut && is_unanswered(a, g, self.heard));
 }
 
 bool kith_alone_is_due(const struct kith_directory *d, const struct kith_view *v)
@@ -118,14 +129,14 @@ bool kith_alone_is_due(const struct kith_directory *d, const struct kith_view *v
 }
 
 /* Records an answer to a probe. Returns whether the remembered failures count from now on. */
-static bool note_contact(const struct kith_alone *a, struct kith_alone_group *g,
-			 const struct kith_view *v, kith_us at)
+static bool note_contact(const struct kith_alone *a, struct kith_alone_group *g, kith_us at)
 {
 	if (g->contact_at == at)
 		return false;
-	if (g->is_cut && (g->resumed_at == KITH_NEVER || is_unanswered(a, g, v, at)))
+	if (g->is_cut && (g->resumed_at == KITH_NEVER || is_unanswered(a, g, at)))
 		g->resumed_at = g->returned_at = at;
 	g->contact_at = at;
+	g->doubted_at = KITH_NEVER;
 	return !g->is_cut || at - g->returned_at >= KITH_ALONE_RETURN_PERIODS * a->period_us;
 }
 
@@ -158,8 +169,8 @@ void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
 	struct kith_alone *a = &d->alone;
 	const kith_us on_port_at = kith_node_answered_on_port(d->node);
 
-	begin_group(d, &a->on_port, note_contact(a, &a->on_port, v, on_port_at), publish);
-	begin_group(d, &a->others, note_contact(a, &a->others, v, v->answered), publish);
+	begin_group(d, &a->on_port, note_contact(a, &a->on_port, on_port_at), publish);
+	begin_group(d, &a->others, note_contact(a, &a->others, v->answered), publish);
 	a->must_publish = false;
 }
 
@@ -169,7 +180,8 @@ static void end_group(struct kith_directory *d, struct kith_alone_group *g,
 	if (kith_list_is_empty(&g->remembered)) {
 		g->is_cut = false;
 		g->resumed_at = KITH_NEVER;
-	} else if (is_unanswered(&d->alone, g, v, d->names.now) || count_present(v) <= 1) {
+	} else if (is_unanswered(&d->alone, g, d->names.now) ||
+		   v->alive + v->suspect + v->restarting <= 1) {
 		g->is_cut = true;
 	}
 }

@@ -39,6 +39,7 @@ struct kith_alone_member {
 struct kith_alone_group {
 	bool is_cut;
 	kith_us contact_at;  /* the last answer that counts for the group, or KITH_NEVER */
+	kith_us doubted_at;  /* the last answer of any member before the first failure since */
 	kith_us resumed_at;  /* the first answer after the cut, or KITH_NEVER */
 	kith_us returned_at; /* that answer, or the last return of a member since */
 	struct kith_link remembered;
@@ -57,10 +58,7 @@ void kith_alone_init(struct kith_alone *a);
 /* Takes effect with the directory's next update. */
 void kith_alone_configure(struct kith_alone *a, bool keeps);
 /* Returns whether the answers rest on old knowledge. The node must then retain failed members. */
-static inline bool kith_alone_is_keeping(const struct kith_alone *a)
-{
-	return a->keeps && (a->on_port.is_cut || a->others.is_cut);
-}
+bool kith_alone_is_keeping(const struct kith_alone *a);
 
 /* The rest is for the directory. */
 enum kith_memory kith_alone_memory(const struct kith_alone *a, const struct kith_listed_member *e);

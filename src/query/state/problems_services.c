@@ -113,7 +113,9 @@ static void stale_answers(struct kith_condition *s, const struct kith_directory 
 {
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; kith_alone_is_keeping(&d->alone) && i < d->offer_count; i++)
+	if (!kith_alone_is_keeping(&d->alone))
+		return;
+	for (uint32_t i = 0; i < d->offer_count; i++)
 		count += kith_offer_is_remembered(kith_directory_offer(d, i));
 	if (count > 0)
 		kith_problem(s, KITH_PROBLEM(ANSWERS_STALE),

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: ISC */
+#include "core/detector/period.h"
 #include "core/detector/queue.h"
 #include "core/detector/rounds.h"
 #include "unit/core/core_suspects.h"
@@ -127,6 +128,34 @@ static void an_answer_cancels_the_waiting_round(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void a_failure_on_the_own_port_calls_for_an_answer_from_it(void **state)
+{
+	struct person embedded;
+
+	(void)state;
+	person_init(&s.f, &embedded, 50);
+	embedded.body.addrs[0].port = ++embedded.addr.port;
+	person_pair(&s.f, &embedded);
+	request(other(0), KITH_CAUSE_SILENT);
+	fix_run(&s.f, 0);
+	person_acks(&s.f, &s.more[0]);
+	assert_int_equal(kith_node_answered_on_port(s.f.n), s.f.now);
+
+	fix_run(&s.f, KITH_MS);
+	request(person_known(&s.f, &embedded), KITH_CAUSE_SILENT);
+	fix_run(&s.f, 0);
+	person_acks(&s.f, &embedded);
+	assert_int_equal(s.f.n->probes->answered, s.f.now);
+	assert_int_equal(kith_node_answered_on_port(s.f.n), s.f.now - KITH_MS);
+	kith_period_start(s.f.n);
+	fix_run(&s.f, KITH_SECOND);
+	assert_int_equal(started(KITH_CAUSE_PORT), 0);
+
+	kith_peer_set_status(s.f.n, s.t, KITH_STATUS_FAILED, NULL);
+	fix_run(&s.f, 3 * KITH_SECOND);
+	assert_in_range(started(KITH_CAUSE_PORT), 1, 3);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -136,6 +165,7 @@ int main(void)
 		TEST(a_round_waits_for_the_budget_of_its_priority),
 		TEST(a_cancelled_or_needless_round_does_not_start),
 		TEST(an_answer_cancels_the_waiting_round),
+		TEST(a_failure_on_the_own_port_calls_for_an_answer_from_it),
 	};
 
 	return cmocka_run_group_tests_name("core/queue", tests, NULL, NULL);

@@ -166,6 +166,19 @@ static void a_report_from_another_port_is_no_contact(void **state)
 	assert_int_equal(by_dns("web.service.b.kith"), ZONE_B);
 }
 
+static void rare_probes_on_the_port_are_no_cut(void **state)
+{
+	(void)state;
+	w.rpc.node->port_closed_at = w.rpc.node->view.answered;
+	have_contact(100);
+	w.rpc.node->members[0].heard = w.rpc.t.now;
+	set_status(ZONE_B, KITH_STATUS_FAILED);
+	assert_false(is_reported());
+	w.rpc.node->port_closed_at = 0;
+	have_contact(1);
+	assert_int_equal(by_dns("web.service.b.kith"), 0);
+}
+
 static void the_setting_works_during_an_outage_and_wakes_watchers(void **state)
 {
 	char request[96];
@@ -264,6 +277,7 @@ int main(void)
 		TEST(members_have_time_to_return),
 		TEST(answers_from_another_port_are_no_contact),
 		TEST(a_report_from_another_port_is_no_contact),
+		TEST(rare_probes_on_the_port_are_no_cut),
 		TEST(the_setting_works_during_an_outage_and_wakes_watchers),
 		TEST(a_working_entry_of_a_list_goes_first),
 		TEST(breakers_move_a_list_between_stale_entries),
