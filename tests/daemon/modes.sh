@@ -29,6 +29,9 @@ for mask in 022 000 027 077; do
 		>"$tmp/handle.log" 2>&1 &
 	echo $! >"$tmp/handle.pid"
 	check "and so do the handlers" until_true has_cursors "$top/handle"
+	for file in admitted has-services; do # kithd writes these some time after its start
+		until_true test -e "$top/var/lib/a/$file"
+	done
 	modes $mask/run >"$top.modes"
 	stop handle
 	stop a

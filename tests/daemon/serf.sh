@@ -17,6 +17,7 @@ cluster a b
 port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 start a -o "rpc.listen=127.0.0.1:$port" -o "rpc.auth-key-file=$tmp/key" -o node.tag=role=web
 start b
+until_true logged b ' node\.started '
 as_serf() { # COMMAND ARGUMENT...
 	as_command=$1
 	shift
