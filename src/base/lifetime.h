@@ -18,4 +18,7 @@ static inline int64_t kith_lifetime_s(uint64_t serial, uint32_t not_after, int64
 								 : not_after - signed_s;
 }
 
+/* A record counts this long after its expiry, because clocks differ. */
+#define KITH_RECORD_SLACK_S 3600
+
 #endif

@@ -21,6 +21,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/confirm.h \
 	%D%/admission/current_key.c \
 	%D%/admission/current_key.h \
+	%D%/admission/current_scope.c \
+	%D%/admission/current_scope.h \
 	%D%/admission/delivery.c \
 	%D%/admission/delivery.h \
 	%D%/admission/file_failure.c \

@@ -5,6 +5,7 @@ and a host that is off. No procedure may cost a host that it did not name."""
 
 import os
 import re
+import shutil
 import signal
 from pathlib import Path
 
@@ -178,6 +179,7 @@ def delegate_and_ticket():
     later = c.web.ask("ticket", "--ttl", "400d", "--name", "job*", *ROOT)
     c.job.install(later["join_file"], "--ticket")
     until(lambda: c.web.member("job")["issuer"] == later["ticket"])
+    until(lambda: not c.web.member("job")["renewal_pending"])
     check("a host that took a later ticket is not hit by the first",
           "expelling" not in c.kith("revoke", "--ticket", c.ticket, *ROOT).stderr)
     guest = Host("job-2", c.clock)
@@ -188,6 +190,35 @@ def delegate_and_ticket():
     check("revoking a ticket names its hosts", re.findall(r"expelling (\S+)", said) == ["job-2"], said)
     check("and expels them", guest.process.wait(30) == 78)
     c.is_whole("changes of a scope and a ticket")
+
+
+def outdated_files():
+    c = Cluster()
+    c.kith("authority", "vouch", "far", "--name", "f*", "--vouches", *ROOT)
+    shutil.copy("far.authority", "copy.authority")
+    c.kith("authority", "vouch", "far", "--no-events", "--vouches", *ROOT)
+    for words in ("admit", "f1"), ("ticket",):
+        said = c.kith(*words, "-a", "copy.authority", code=6).stderr
+        check(f"kith {words[0]} refuses what only an earlier scope allows", "was narrowed" in said, said)
+        check("    but nothing else", c.kith(*words, "--no-events", "-a", "copy.authority"))
+
+    c.kith("authority", "vouch", "new", "--vouches", *ROOT)
+    log = Path("prod.issued").read_text()
+    Path("prod.issued").write_text(log.replace("\tf*\t", "\tg*\t", 1))
+    said = c.kith("renew", "db", "--from-log", *ROOT, code=6).stderr
+    check("a damaged log restores no rights", "damaged part" in said, said)
+
+    Path("prod.issued").write_text(log)
+    c.kith("revoke", "off", *ROOT)
+    Path("prod.issued").write_text(log)
+    retire = ("authority", "retire", "--heir", "new.authority", *ROOT)
+    said = c.kith(*retire, code=6).stderr
+    check("a refusal names all that --expel would do",
+          "would expel web" in said and "the signing log does not" in said, said)
+    c.kith("renew", "web", *NEW)
+    c.kith("ticket", "--ttl", "1m", *ROOT)
+    c.clock.set(61.1)
+    check("an expired ticket does not stop a retirement", c.kith(*retire, "--expel"))
 
 
 def replacing_the_authority():
@@ -273,5 +304,5 @@ def days_left(host):
     return host.ask("status")["self"]["certificate_left_s"] / 86400
 
 
-run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, replacing_the_authority, expiry_and_loss,
-    silent_ends)
+run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, outdated_files, replacing_the_authority,
+    expiry_and_loss, silent_ends)

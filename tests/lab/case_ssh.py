@@ -307,6 +307,10 @@ def retired_file():
     on("admin", "mkdir before; cp -p prod.* before; "
                 "kith authority vouch heir --vouches --external --via one && "
                 f"kith admit one --ssh one -z a --reissue -a heir.authority && {admit} -a heir.authority")
+    vouch = "kith authority vouch far -a prod.authority --via two"
+    on("admin", f"{vouch} && cp -p far.* before && {vouch} --no-events")
+    expect("a delegate's file from before a narrowing signs nothing",
+           f"{admit} -a before/far.authority", 6, "was narrowed")
     on("admin", "kith authority retire --heir heir.authority --expel -a prod.authority --via two")
     before = on("two", f"cat {STATE}/cluster.join")
     expect("a retired authority signs nothing for a running host", f"{admit} {old}", 6, "is retired")

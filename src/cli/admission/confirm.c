@@ -126,6 +126,15 @@ find_last(const struct kith_confirm *x, const struct kith_mid *id, const struct 
 	return last;
 }
 
+/* Each wrong guess of a log's author leaves a damaged log without entries. */
+static bool has_damaged_log(const struct kith_confirm *x, const struct kith_mid *id)
+{
+	for (const struct kith_other_log *o = x->others; o != NULL; o = o->next)
+		if (o->log.is_damaged && kith_signed_find(&o->log, id) != NULL)
+			return true;
+	return x->log->is_damaged;
+}
+
 /* --- comparing ------------------------------------------------------------------------------- */
 
 /* kithd could replay a genuine certificate from before a new name or zone, or a loss of rights.
@@ -235,6 +244,12 @@ enum kith_exit kith_confirm(struct kith_cli *c, struct kith_confirm *x, const st
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "revoked",
 				     "send the revocation again: kith revoke NODE",
 				     "the signing log says that %s is revoked", cert->name);
+	if (is_foreign && x->prefers_log && has_damaged_log(x, &m->mid))
+		return kith_cli_fail(
+			c, KITH_EXIT_REFUSED, "unverified",
+			"restore that log, or repeat the host's admission with --reissue",
+			"%s is not renewed: the damaged part of a signing log may withdraw rights",
+			cert->name);
 	if (last != NULL && is_foreign && x->prefers_log)
 		restore(last, cert);
 	else if (last != NULL)

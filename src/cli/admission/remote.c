@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cli/admission/chain.h"
+#include "cli/admission/current_scope.h"
 #include "cli/admission/former.h"
 #include "cli/admission/renewer_new.h"
 #include "cli/admission/scripted.h"
@@ -218,7 +219,7 @@ static enum kith_exit check_authority(struct admission *x)
 	if ((e != NULL && e->kind == KITH_SIGNED_ENDED) ||
 	    (x->host.len > 0 && kith_vouch_is_retired(x->c, &id)))
 		return kith_vouch_refuse_retired(x->c, &id);
-	return KITH_EXIT_YES;
+	return x->host.len > 0 ? kith_current_scope_check(x->c, x->authority, x->m) : KITH_EXIT_YES;
 }
 
 static enum kith_exit install_certificate(struct admission *x)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/retire.h"
 
+#include "base/lifetime.h"
 #include "base/text.h"
 #include "cli/admission/impact.h"
 #include "cli/admission/passphrase.h"
@@ -219,9 +220,8 @@ static struct kith_value_walk revocations(const struct retirement *t)
 
 /* kithd reports revocations without their signatures, so only the target's signing log proves them.
  */
-static enum kith_exit check_revocations(struct retirement *t)
+static size_t name_unproven_revocations(const struct retirement *t)
 {
-	const bool has_log = kith_same_id(&t->what.target, &t->impact->before.own);
 	struct kith_value_walk walk = revocations(t);
 	char id_text[KITH_ID_TEXT];
 	size_t unproven = 0;
@@ -238,6 +238,13 @@ static enum kith_exit check_revocations(struct retirement *t)
 		fprintf(t->c->err, "kithd reports that %s is revoked; the signing log does not\n",
 			id_text);
 	}
+	return unproven;
+}
+
+static enum kith_exit check_revocations(struct retirement *t, size_t unproven)
+{
+	const bool has_log = kith_same_id(&t->what.target, &t->impact->before.own);
+
 	if (unproven == 0 || kith_args_has(t->a, "expel"))
 		return KITH_EXIT_YES;
 	return kith_cli_fail(
@@ -284,7 +291,9 @@ static enum kith_exit inherit(struct retirement *t)
 		const struct kith_signed_entry *e;
 		struct kith_mid id;
 
-		if (missing_flag(t, &scope) != NULL)
+		/* kithd can still list a delegation that it would refuse as expired. */
+		if (missing_flag(t, &scope) != NULL ||
+		    (int64_t)scope.until + KITH_RECORD_SLACK_S <= (int64_t)time(NULL))
 			continue;
 		kith_authority_id(id.b, scope.key);
 		e = kith_signed_find(&t->impact->log, &id);
@@ -320,6 +329,7 @@ static enum kith_exit check(struct retirement *t)
 {
 	struct kith_impact *x = t->impact;
 	enum kith_exit got;
+	size_t unproven;
 
 	kith_chain_apply_log(&x->before, &x->log, &t->what.target);
 	x->after = x->before;
@@ -328,15 +338,16 @@ static enum kith_exit check(struct retirement *t)
 	if (got == KITH_EXIT_YES)
 		got = check_delegations(t);
 	if (got == KITH_EXIT_YES)
-		got = check_revocations(t);
-	if (got == KITH_EXIT_YES)
 		got = kith_impact_find(t->c, x, &x->log, &x->before.own);
 	if (got != KITH_EXIT_YES)
 		return got;
-	return kith_impact_check(
+	/* --expel overrides both refusals, so the first one names all that it would do. */
+	unproven = name_unproven_revocations(t);
+	got = kith_impact_check(
 		t->c, x, kith_args_has(t->a, "expel"),
 		"renew each with the successor's file: kith renew NODE --authority FILE\n"
 		"a host that is off must run again for that; or use --expel to expel them");
+	return got == KITH_EXIT_YES ? check_revocations(t, unproven) : got;
 }
 
 /* A renewer cannot tell what the thief of another renewer has signed, and extends that too. */

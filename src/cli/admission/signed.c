@@ -115,7 +115,8 @@ enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_auth
 	log->hosts = NULL;
 	if (got == KITH_EXIT_BUG)
 		return got;
-	if (got != KITH_EXIT_YES && strcmp(c->failure.code, "no_file") != 0)
+	log->is_damaged = got != KITH_EXIT_YES && strcmp(c->failure.code, "no_file") != 0;
+	if (log->is_damaged)
 		kith_cli_say(c, "warning: %s", c->failure.message);
 	c->failure = before;
 	if (log->is_short_of_memory)

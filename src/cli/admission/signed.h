@@ -28,7 +28,7 @@ struct kith_signed_entry {
 struct kith_signed {
 	struct kith_signed_entry *all; /* owned; sorted by id */
 	size_t count, room;
-	bool is_short_of_memory;
+	bool is_short_of_memory, is_damaged;
 	struct kith_mid *hosts; /* sorted; only during kith_signed_read_hosts() */
 	size_t host_count;
 };

@@ -69,7 +69,8 @@ static enum kith_exit was_revoked(struct kith_cli *c, const char *state)
 	struct kith_text t;
 
 	kith_text_init(&t, hint, sizeof(hint));
-	kith_text_str(&t, "to let it rejoin as a new member, on the host with the authority file: "
+	kith_text_str(&t, "if only its signer was retired or narrowed, repeat its admission with --reissue\n"
+			  "to let it rejoin as a new member, on the host with the authority file: "
 			  "kith admit NAME\nhere, empty the state directory: ");
 	kith_place_emptying(&t, state);
 	kith_text_str(&t, "\nthen install the new file, and start kithd: kith join FILE");

@@ -8,6 +8,7 @@
 #include "base/crc.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/current_key.h"
+#include "cli/admission/current_scope.h"
 #include "cli/admission/former.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/remote.h"
@@ -81,29 +82,32 @@ static void tell(struct kith_cli *c, const struct kith_idfile *f)
 		     f->name, f->name);
 }
 
-static enum kith_exit check_file(struct kith_cli *c, const struct kith_authority_file *authority)
+static enum kith_exit check_file(struct kith_cli *c, const struct kith_authority_file *authority,
+				 const struct kith_admit *m)
 {
 	uint8_t key[KITH_KEY_LEN];
 	enum kith_exit got = kith_admit_identity(c, authority->seed, key, NULL);
 
 	if (got == KITH_EXIT_YES)
 		got = kith_vouch_check_retired(c, key);
+	if (got == KITH_EXIT_YES)
+		got = kith_current_scope_check(c, authority, m);
 	return got == KITH_EXIT_YES ? kith_current_key_check(c, authority) : got;
 }
 
 /* This verb needs no daemon, so the login of KITH_VIA asks no question and may fail. */
 static enum kith_exit check_key(struct kith_cli *c, const struct kith_args *a,
-				const struct kith_authority_file *authority)
+				const struct kith_authority_file *authority, const struct kith_admit *m)
 {
 	struct kith_ssh ssh = {.flag = "KITH_VIA", .login = getenv("KITH_VIA"), .never_prompts = true};
 	struct kith_cli remote = *c;
 
 	if (ssh.login == NULL || *ssh.login == '\0' || kith_args_has(a, "socket"))
-		return check_file(c, authority);
+		return check_file(c, authority, m);
 	remote.timeout_given = true;
 	if (kith_ssh_open(&remote, &ssh) != KITH_EXIT_YES)
 		kith_cli_say(c, "warning: the cluster key is unchecked: %s", remote.failure.message);
-	else if (check_file(&remote, authority) != KITH_EXIT_YES)
+	else if (check_file(&remote, authority, m) != KITH_EXIT_YES)
 		c->failure = remote.failure;
 	kith_ssh_close(&remote);
 	return c->failure.exit;
@@ -119,7 +123,7 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 	enum kith_exit got = find_identity(c, a, m, seed);
 
 	if (got == KITH_EXIT_YES)
-		got = check_key(c, a, authority);
+		got = check_key(c, a, authority, m);
 	if (got == KITH_EXIT_YES && kith_issued_mentions(authority, m))
 		got = kith_signed_read(c, authority, &log);
 	if (got == KITH_EXIT_YES)

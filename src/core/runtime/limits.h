@@ -6,6 +6,7 @@
 #ifndef KITH_CORE_LIMITS_H
 #define KITH_CORE_LIMITS_H
 
+#include "base/lifetime.h"
 #include <kith/trust.h>
 
 enum {
@@ -311,7 +312,6 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_RENEW_ASK_S (60 * 86400) /* twice the first warning: by then all know a newer one */
 #define KITH_RECORD_LIFE_S (72 * 3600)       /* own records expire after; refreshed each 24 h */
 #define KITH_RECORD_FUTURE_S (96 * 3600)     /* accepted at most this far ahead */
-#define KITH_RECORD_SLACK_S 3600             /* clock slack behind */
 #define KITH_CLOCK_FRESH (600 * KITH_SECOND) /* a clock heard before is not judged by */
 #define KITH_CLOCK_WAIT (10 * KITH_SECOND)   /* apart for this long: told */
 #define KITH_REFRESH (24 * 3600 * KITH_SECOND)

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/admission/current_scope.h: compares a delegate's file with the delegations of a member. A
+ * copy of that file keeps its scope when the parent narrows it, and would sign what the cluster
+ * refuses.
+ */
+#ifndef KITH_CLI_CURRENT_SCOPE_H
+#define KITH_CLI_CURRENT_SCOPE_H
+
+#include "cli/admission/admit.h"
+
+/* REFUSED: the file allows this host, but kithd has a later scope that does not. Succeeds if no
+ * kithd of its cluster answers. */
+enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_authority_file *f,
+					const struct kith_admit *host);
+/* The same for the widest host of a ticket. */
+enum kith_exit kith_current_scope_check_ticket(struct kith_cli *c,
+					       const struct kith_authority_file *f,
+					       const struct kith_vouching *ticket);
+
+#endif
