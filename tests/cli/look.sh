@@ -100,7 +100,7 @@ fake "$tmp/none.json"
 run members 'x*'
 check "no match is a no" exits 1
 check "said in words" tells "no member matches"
-check "an isolated host says how old its view is" tells "probably isolated; its data is 3m00s old"
+check "an isolated host dates its last contact" tells "probably isolated; a member last answered 3m00s ago"
 run members 'x*' --json
 check "no match in JSON" json 'd["ok"] and d["members"] == []'
 check "with the same exit code" exits 1

@@ -77,8 +77,9 @@ def pool_life():
               "only to tickets" in first.kith("authority", kind, "x", "-a", "web.pool", code=78).stderr)
     first.kith("revoke", "--ticket", pool)
     check("one revocation expels them all", web.process.wait(30) == second.process.wait(30) == 78)
-    check("a revoked pool does not stop the renewer",
-          "renewing as" in first.kith("renew", "--auto", "-a", "keys", code=REFUSED).stderr)
+    said = first.kith("renew", "--auto", "-a", "keys", code=REFUSED).stderr
+    check("a revoked pool does not stop the renewer", "renewing as" in said, said)
+    check("and the error names its file", ".pool" in said.rpartition("kith: ")[2], said)
     web.install(first.kith("ticket").stdout, "-n", "web-1")
     web.start(first)
     check("an expelled host takes a shorter ticket", days_left(web) == 7 and until(lambda: first.sees(web)))

@@ -153,7 +153,7 @@ void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r)
 		kith_cli_say(c, "kith: kithd is not ready, so members may be missing; see kith status");
 	if (!kith_reply_bool(r->root, "isolated", false))
 		return;
-	kith_cli_say(c, "kith: this host is probably isolated; its data is %s old",
+	kith_cli_say(c, "kith: this host is probably isolated; a member last answered %s ago",
 		     kith_ask_age(r->root, "age_ms", age));
 }
 
