@@ -105,8 +105,14 @@ void kith_confirm_fini(struct kith_confirm *x)
 	}
 }
 
-/* Returns the host's revocation, or else its last certificate, or NULL. A delegate's log counts
- * only for the certificates that were signed below that delegate. */
+/* A delegate's log counts only for the certificates that were signed below that delegate. */
+static bool counts_for(const struct kith_confirm *x, const struct kith_other_log *o,
+		       const struct kith_mid *issuer)
+{
+	return o->author->is_anchor || kith_chain_is_above(x->chain, &o->author->id, issuer);
+}
+
+/* Returns the host's revocation, or else its last certificate, or NULL. */
 static const struct kith_signed_entry *
 find_last(const struct kith_confirm *x, const struct kith_mid *id, const struct kith_mid *issuer)
 {
@@ -116,8 +122,7 @@ find_last(const struct kith_confirm *x, const struct kith_mid *id, const struct 
 		const struct kith_signed_entry *e = kith_signed_find(&o->log, id);
 
 		if (e == NULL || (last != NULL && last->kind == KITH_SIGNED_ENDED) ||
-		    !(o->author->is_anchor ||
-		      kith_chain_is_above(x->chain, &o->author->id, issuer)))
+		    !counts_for(x, o, issuer))
 			continue;
 		if (last == NULL || e->kind == KITH_SIGNED_ENDED ||
 		    e->cert.serial > last->cert.serial)
@@ -127,10 +132,10 @@ find_last(const struct kith_confirm *x, const struct kith_mid *id, const struct 
 }
 
 /* Each wrong guess of a log's author leaves a damaged log without entries. */
-static bool has_damaged_log(const struct kith_confirm *x, const struct kith_mid *id)
+static bool has_damaged_log(const struct kith_confirm *x, const struct kith_mid *issuer)
 {
 	for (const struct kith_other_log *o = x->others; o != NULL; o = o->next)
-		if (o->log.is_damaged && kith_signed_find(&o->log, id) != NULL)
+		if (o->log.is_damaged && o->log.count > 0 && counts_for(x, o, issuer))
 			return true;
 	return x->log->is_damaged;
 }
@@ -244,7 +249,7 @@ enum kith_exit kith_confirm(struct kith_cli *c, struct kith_confirm *x, const st
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "revoked",
 				     "send the revocation again: kith revoke NODE",
 				     "the signing log says that %s is revoked", cert->name);
-	if (is_foreign && x->prefers_log && has_damaged_log(x, &m->mid))
+	if (is_foreign && x->prefers_log && has_damaged_log(x, &issuer))
 		return kith_cli_fail(
 			c, KITH_EXIT_REFUSED, "unverified",
 			"restore that log, or repeat the host's admission with --reissue",

@@ -25,10 +25,22 @@ static void take_later_scopes(struct chains *x)
 	}
 }
 
-/* A retirement has its own refusal. */
+static void allow_any_place(struct kith_chain *chain)
+{
+	for (size_t i = 0; i < chain->count; i++) {
+		memcpy(chain->all[i].scope.name, "*", sizeof("*"));
+		chain->all[i].scope.zone[0] = '\0';
+	}
+}
+
+/* A certificate without a name is a ticket's. A retirement has its own refusal. */
 static bool is_narrowed(struct chains *x, struct kith_certificate *cert)
 {
 	take_later_scopes(x);
+	if (cert->name[0] == '\0') {
+		allow_any_place(&x->filed);
+		allow_any_place(&x->listed);
+	}
 	memcpy(cert->issuer, x->filed.own.b, sizeof(cert->issuer));
 	return kith_chain_allows(&x->filed, cert) && !kith_chain_allows(&x->listed, cert) &&
 	       kith_chain_is_above(&x->listed, NULL, &x->listed.own);
@@ -61,7 +73,7 @@ static enum kith_exit check(struct kith_cli *c, const struct kith_authority_file
 			     "get the current file from its parent authority, or stay within the "
 			     "scope that kith authority list shows",
 			     "the scope of %s was narrowed, so the cluster would refuse %s",
-			     f->path, cert->name);
+			     f->path, cert->name[0] != '\0' ? cert->name : "the ticket's hosts");
 }
 
 enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_authority_file *f,
@@ -81,10 +93,6 @@ enum kith_exit kith_current_scope_check_ticket(struct kith_cli *c,
 {
 	struct kith_certificate cert = {.rights = ticket->rights};
 
-	/* The first pattern stands for the names. */
-	snprintf(cert.name, sizeof(cert.name), "%.*s", (int)strcspn(ticket->name, " "),
-		 ticket->name);
-	snprintf(cert.zone, sizeof(cert.zone), "%s", ticket->zone);
 	snprintf(cert.roles, sizeof(cert.roles), "%s", ticket->services);
 	return check(c, f, &cert);
 }

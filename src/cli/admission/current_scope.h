@@ -13,7 +13,8 @@
  * kithd of its cluster answers. */
 enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_authority_file *f,
 					const struct kith_admit *host);
-/* The same for the widest host of a ticket. */
+/* The same for a ticket's rights and services, which all its hosts take. Fewer names or zones leave
+ * it usable. */
 enum kith_exit kith_current_scope_check_ticket(struct kith_cli *c,
 					       const struct kith_authority_file *f,
 					       const struct kith_vouching *ticket);
