@@ -157,10 +157,11 @@ static void ping_a_dead(struct kith_node *n)
 }
 
 /* Among many members on other ports, the schedule would take minutes to show that this node's port is
- * open. If no live member shares the port, the search rests until the next failure there. */
+ * open. If all members on the port are gone, the search rests until the next failure there. */
 static void check_port(struct kith_node *n)
 {
 	const uint32_t count = n->peers->count;
+	bool has_candidate = false;
 	uint32_t from;
 
 	if (n->probes->is_port_checked || n->probes->answered == n->probes->answered_on_port)
@@ -169,12 +170,15 @@ static void check_port(struct kith_node *n)
 	for (uint32_t i = 0; i < count; i++) {
 		struct kith_peer *p = kith_ring_at(n, (from + i) % count);
 
-		if (!p->is_self && p->status == KITH_STATUS_ALIVE && kith_peer_shares_port(n, p)) {
+		if (p->is_self || !kith_peer_is_present(p) || !kith_peer_shares_port(n, p))
+			continue;
+		has_candidate = true;
+		if (p->status == KITH_STATUS_ALIVE) {
 			(void)kith_queue_round(n, p, KITH_CAUSE_PORT);
 			return;
 		}
 	}
-	n->probes->is_port_checked = true;
+	n->probes->is_port_checked = !has_candidate;
 }
 
 /* Far ones have every eighth turn, near ones the others, of which every second is the ring successor's:

@@ -49,13 +49,13 @@ enum kith_round_need {
 	X(ZONE, "zone", PERIOD, ROUND, NOTHING)                                                    \
 	X(USED, "used", PERIOD, ROUND, NOTHING)                                                    \
 	X(UNREPORTED, "unreported", PERIOD, ROUND, BUDGET)                                         \
+	X(PORT, "port", PERIOD, ROUND, BUDGET)                                                     \
 	X(RELIED, "relied", REACH, URGENT, NOTHING)                                                \
 	X(RETURN, "return", PING, URGENT, NOTHING)                                                 \
 	X(DIRECT, "direct", REACH, ROUND, NOTHING)                                                 \
 	X(SILENT, "silent", PING, ROUND, NOTHING)                                                  \
 	X(PATH, "path", PING, ROUND, BUDGET)                                                       \
 	X(DIGEST, "digest", PING, ROUND, BUDGET)                                                   \
-	X(PORT, "port", PING, ROUND, BUDGET)                                                       \
 	X(PERIOD, "period", PERIOD, VITAL, BUDGET)
 enum kith_round_cause {
 #define X(name, label, kind, traffic, need) KITH_CAUSE_##name,

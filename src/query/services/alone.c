@@ -83,7 +83,7 @@ void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e)
 	if (!is_lost(&e->member) || e->member.since <= g->contact_at - KITH_SECOND)
 		return;
 	kith_list_append(&g->remembered, &e->alone.link);
-	g->doubted_at = g->contact_at;
+	g->doubted_at = kith_us_min(g->doubted_at, e->member.since);
 	a->must_publish |= a->keeps;
 }
 
@@ -162,12 +162,24 @@ static void begin_group(struct kith_directory *d, struct kith_alone_group *g, bo
 	}
 }
 
+/* Once the port has answered after a cut, the node stops asking it. Every answer then counts, until
+ * the next failure. */
+static kith_us contact_on_port(const struct kith_directory *d, const struct kith_view *v)
+{
+	const struct kith_alone_group *g = &d->alone.on_port;
+	const kith_us at = kith_node_answered_on_port(d->node);
+
+	if (g->resumed_at != KITH_NEVER && g->doubted_at == KITH_NEVER)
+		return v->answered;
+	return g->contact_at == KITH_NEVER ? at : kith_us_max(at, g->contact_at);
+}
+
 /* The others come last, because their contact shows a gap in all answers. */
 void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
 		      kith_alone_publish_f *publish)
 {
 	struct kith_alone *a = &d->alone;
-	const kith_us on_port_at = kith_node_answered_on_port(d->node);
+	const kith_us on_port_at = contact_on_port(d, v);
 
 	begin_group(d, &a->on_port, note_contact(a, &a->on_port, on_port_at), publish);
 	begin_group(d, &a->others, note_contact(a, &a->others, v->answered), publish);

@@ -146,7 +146,7 @@ static void answers_from_another_port_are_no_contact(void **state)
 	expect(REMOTE & ~0x12, true); /* the failure on the other port counts */
 	assert_true(is_reported());
 
-	w.rpc.node->port_closed_at = 0;
+	w.rpc.node->port_closed_at = w.rpc.node->view.answered = w.rpc.t.now; /* a single answer */
 	set_status(1 << 2, KITH_STATUS_ALIVE);
 	have_contact(KITH_ALONE_RETURN_PERIODS - 2);
 	assert_int_equal(by_dns("web.service.b.kith"), ZONE_B & ~0x10);
