@@ -65,6 +65,8 @@ def upgrade_and_back(lab):
     for host in lab.hosts:
         assert host.kith("register", "web:80")["ok"]
     assert becomes_true(lambda: not any(map(lookups.missing, lab.hosts)), BOUND_S) is not None
+    # An old snapshot from before the first answered probe has no date, so its host would not be ready.
+    lookups.until(lambda: all(host.stats("node.rounds") >= ROUNDS for host in lab.hosts))
     for name, kithd in ("upgrade", NEW), ("downgrade", OLD):
         programs.KITHD = kithd
         lookups.count, lookups.failures = 0, []
