@@ -158,6 +158,18 @@ static bool sign(struct kith_enrolment *e, struct kith_idfile *f, const char *na
 	       refuse(e, KITH_PLAN_DAMAGED, "the ticket has an invalid scope");
 }
 
+/* A running member judges the file itself. The trial lacks the authorities of kithd's
+ * configuration, so it counts for a working host only if the installed certificate passes it. */
+static bool would_be_expelled(const struct kith_enrolment *e, const struct kith_idfile *f)
+{
+	const struct kith_state *s = e->stored.state;
+
+	if (e->in.is_revoked)
+		return kith_identity_is_revoked(f, s);
+	return !e->in.is_running && e->in.installed.file != NULL && kith_plan_certifies(&e->plan) &&
+	       kith_identity_is_revoked(f, s) && !kith_identity_is_revoked(&e->installed, s);
+}
+
 /* Completes a copy of the offered file, and refuses it unless a member can start from it. */
 static void certify(struct kith_enrolment *e, struct kith_idfile *f, const char *name)
 {
@@ -176,10 +188,11 @@ static void certify(struct kith_enrolment *e, struct kith_idfile *f, const char 
 	f->has_identity = true;
 	if ((!f->has_ticket || sign(e, f, name)) && !kith_identity_verify(f, e->why, sizeof e->why))
 		e->plan.verdict = KITH_PLAN_DAMAGED;
-	if (e->in.is_revoked && !kith_plan_refuses(&e->plan) &&
-	    kith_identity_is_revoked(f, e->stored.state))
+	if (!kith_plan_refuses(&e->plan) && would_be_expelled(e, f))
 		refuse(e, KITH_PLAN_REVOKED,
-		       "this host's identity or the file's signer is revoked");
+		       e->in.is_revoked
+			       ? "this host's identity or the file's signer is revoked"
+			       : "the file's signer is retired, or its scope was narrowed");
 }
 
 static bool has_same_keys_and_seeds(const struct kith_idfile *a, const struct kith_idfile *b)

@@ -287,7 +287,8 @@ bool kith_identity_is_revoked(const struct kith_idfile *id, const struct kith_st
 		return false;
 	kith_node_self(node, &self);
 	(void)!kith_snapshot_restore(&snapshot, node, NULL, state, &ignored);
-	kith_node_tick(node, kith_clock_now() + KITH_SECOND); /* a timer applies revocations */
+	/* A timer applies revocations, and waits up to a minute for an heir. */
+	kith_node_tick(node, kith_clock_now() + 120 * KITH_SECOND);
 	while (kith_node_next(node, &out))
 		is_revoked |= out.kind == KITH_OUT_EVENT && out.event.kind == KITH_EVENT_REVOKED &&
 			      memcmp(&out.event.mid, &self.mid, sizeof self.mid) == 0;

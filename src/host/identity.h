@@ -18,7 +18,7 @@ void kith_identity_apply_renewal(struct kith_idfile *id, const struct kith_state
 bool kith_identity_is_of_ticket(const struct kith_idfile *id);
 /* Returns whether a node starts from the file and its identity. If not, it writes the reason. */
 bool kith_identity_verify(const struct kith_idfile *id, char *why, size_t why_size);
-/* Returns whether a revocation in the snapshot would stop that node. */
+/* Returns whether a revocation or a narrower scope in the snapshot would stop that node. */
 bool kith_identity_is_revoked(const struct kith_idfile *id, const struct kith_state *state);
 /* Records the machine on which a ticket's host starts. A failure costs only the notice of a copy.
  */
