@@ -196,11 +196,21 @@ def outdated_files():
     c = Cluster()
     c.kith("authority", "vouch", "far", "--name", "f*", "--vouches", *ROOT)
     shutil.copy("far.authority", "copy.authority")
-    c.kith("authority", "vouch", "far", "--no-events", "--vouches", *ROOT)
-    for words in ("admit", "f1"), ("ticket",):
+    c.kith("authority", "vouch", "far", "--no-events", "--service", "db", "--vouches", *ROOT)
+    for words in ("admit", "f1"), ("ticket",), ("authority", "pool", "p"):
         said = c.kith(*words, "-a", "copy.authority", code=6).stderr
         check(f"kith {words[0]} refuses what only an earlier scope allows", "was narrowed" in said, said)
-        check("    but nothing else", c.kith(*words, "--no-events", "-a", "copy.authority"))
+        check("    but nothing else", c.kith(*words, "--no-events", "-S", "db", "-a", "copy.authority"))
+    far = c.admit("f2", "--service", "db", "-a", "far.authority")
+    c.start(far)
+    renew = ("renew", "f2", "--file", "--service", "web", "-a", "copy.authority")
+    check("so does kith renew", "was narrowed" in c.kith(*renew, code=6).stderr)
+    far.stop(signal.SIGTERM)
+    key = far.kith("init", "--identity", "--state", "f2").stdout.strip()
+    unchecked = far.kith("admit", "f2", "--key", key, "-a", "copy.authority").stdout
+    said = far.kith("join", "-", "--state", "f2", stdin=unchecked, code=6).stderr
+    check("a stopped host keeps its certificate", "was narrowed" in said, said)
+    c.start(far)
 
     c.kith("authority", "vouch", "new", "--vouches", *ROOT)
     log = Path("prod.issued").read_text()
@@ -219,6 +229,14 @@ def outdated_files():
     c.kith("ticket", "--ttl", "1m", *ROOT)
     c.clock.set(61.1)
     check("an expired ticket does not stop a retirement", c.kith(*retire, "--expel"))
+
+
+def isolated_member():
+    c = Cluster()
+    for host in c.running()[1:]:
+        c.switch_off(host)
+    until(lambda: c.web.ask("members")["isolated"])
+    check("isolation gives a warning", "may be cut off" in c.kith("revoke", "off", "-q", *ROOT).stderr)
 
 
 def replacing_the_authority():
@@ -305,4 +323,4 @@ def days_left(host):
 
 
 run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, outdated_files, replacing_the_authority,
-    expiry_and_loss, silent_ends)
+    isolated_member, expiry_and_loss, silent_ends)

@@ -304,7 +304,7 @@ def certificates():
 def retired_file():
     admit, old = "kith admit c --ssh two --reissue", "-a before/prod.authority"
     reinstall("two")
-    on("admin", "mkdir before; cp -p prod.* before; "
+    on("admin", f"{admit} --renewer && mkdir before && cp -p prod.* before && "
                 "kith authority vouch heir --vouches --external --via one && "
                 f"kith admit one --ssh one -z a --reissue -a heir.authority && {admit} -a heir.authority")
     vouch = "kith authority vouch far -a prod.authority --via two"
@@ -318,11 +318,17 @@ def retired_file():
     on("one", "until kith authority list | grep retired; do sleep 0.1; done")
     on("two", "systemctl stop kithd")
     expect("its own log protects a stopped host", f"{admit} -a prod.authority", 6, "is retired")
-    check("which keeps its certificate", on("two", f"cat {STATE}/cluster.join") == before)
-    status, output = shells["admin"].run(f"{admit} {old}")
-    check("with an earlier copy, the host is not called ready", status != 0, output.read_text())
-    on("two", f"flock {STATE}/lock rm -f kithd.pid")
-    expect("and the heir mends it", f"{admit} -a heir.authority", 0, "ready member")
+    expect("its snapshot protects it from an earlier copy", f"{admit} {old}", 6, "is retired")
+    check("so it keeps its certificate", on("two", f"cat {STATE}/cluster.join") == before)
+    expect("and the heir starts it", f"{admit} -a heir.authority", 0, "ready member")
+    listed = json.loads(on("two", "kith authority list --json"))["authorities"]
+    heir = next(entry["key"] for entry in listed if entry["vouches"] and entry["by"])
+    for host in HOSTS:
+        on(host, f"mkdir -p /etc/kith/conf.d; printf '[security]\\nauthority = {heir}\\n' "
+                 ">/etc/kith/conf.d/pin.conf; systemctl stop kithd; systemctl start kithd; kith wait ready")
+    on("admin", f"kith authority retire --expel {old} --via two")
+    expect("after a second retirement, the old authority's renewer is replaced",
+           f"{admit} --renewer -a heir.authority", 0, "renewer installed")
 
 
 def over_ssh(lab):

@@ -107,6 +107,14 @@ bool kith_chain_is_of_ticket(const struct kith_chain *chain, const struct kith_c
 	return false;
 }
 
+bool kith_chain_is_orphaned(const struct kith_chain *chain, struct kith_reply *r)
+{
+	char id[KITH_ID_TEXT];
+
+	kith_hex_write(chain->principal.b, sizeof(chain->principal.b), id);
+	return kith_reply_bool(kith_vouch_find(r, id), "retired", true);
+}
+
 enum kith_exit kith_chain_verify(struct kith_cli *c, const struct kith_chain *chain,
 				 const struct kith_listed *m)
 {

@@ -69,6 +69,8 @@ bool kith_chain_allows(const struct kith_chain *chain, const struct kith_certifi
 /* Returns whether the principal issued the certificate, or its renewer, or a pool's own ticket. */
 bool kith_chain_is_own(const struct kith_chain *chain, const struct kith_certificate *cert);
 bool kith_chain_is_of_ticket(const struct kith_chain *chain, const struct kith_certificate *cert);
+/* Returns whether kithd, by its answer to kith.authorities, no longer trusts the principal. */
+bool kith_chain_is_orphaned(const struct kith_chain *chain, struct kith_reply *r);
 /* Checks the signature and the path of a listed certificate. REFUSED: it does not verify. */
 enum kith_exit kith_chain_verify(struct kith_cli *c, const struct kith_chain *chain,
 				 const struct kith_listed *m);

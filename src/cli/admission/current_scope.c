@@ -33,7 +33,7 @@ static void allow_any_place(struct kith_chain *chain)
 	}
 }
 
-/* A certificate without a name is a ticket's. A retirement has its own refusal. */
+/* A certificate without a name stands for a delegation. A retirement has its own refusal. */
 static bool is_narrowed(struct chains *x, struct kith_certificate *cert)
 {
 	take_later_scopes(x);
@@ -69,11 +69,12 @@ static enum kith_exit check(struct kith_cli *c, const struct kith_authority_file
 	free(x);
 	if (!is_outdated)
 		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "outside_scope",
-			     "get the current file from its parent authority, or stay within the "
-			     "scope that kith authority list shows",
-			     "the scope of %s was narrowed, so the cluster would refuse %s",
-			     f->path, cert->name[0] != '\0' ? cert->name : "the ticket's hosts");
+	return kith_cli_fail(
+		c, KITH_EXIT_REFUSED, "outside_scope",
+		"get the current file from its parent authority, or stay within the "
+		"scope that kith authority list shows",
+		"the scope of %s or of a parent was narrowed, so the cluster would refuse %s",
+		f->path, cert->name[0] != '\0' ? cert->name : "these rights or services");
 }
 
 enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_authority_file *f,
@@ -87,12 +88,12 @@ enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_au
 	return check(c, f, &cert);
 }
 
-enum kith_exit kith_current_scope_check_ticket(struct kith_cli *c,
-					       const struct kith_authority_file *f,
-					       const struct kith_vouching *ticket)
+enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
+						 const struct kith_authority_file *f,
+						 const struct kith_vouching *scope)
 {
-	struct kith_certificate cert = {.rights = ticket->rights};
+	struct kith_certificate cert = {.rights = scope->rights};
 
-	snprintf(cert.roles, sizeof(cert.roles), "%s", ticket->services);
+	snprintf(cert.roles, sizeof(cert.roles), "%s", scope->services);
 	return check(c, f, &cert);
 }

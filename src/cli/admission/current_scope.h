@@ -13,10 +13,10 @@
  * kithd of its cluster answers. */
 enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_authority_file *f,
 					const struct kith_admit *host);
-/* The same for a ticket's rights and services, which all its hosts take. Fewer names or zones leave
- * it usable. */
-enum kith_exit kith_current_scope_check_ticket(struct kith_cli *c,
-					       const struct kith_authority_file *f,
-					       const struct kith_vouching *ticket);
+/* The same for the rights and services of a delegation, such as a ticket. Fewer names or zones
+ * leave it usable. */
+enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
+						 const struct kith_authority_file *f,
+						 const struct kith_vouching *scope);
 
 #endif

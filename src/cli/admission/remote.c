@@ -421,17 +421,19 @@ static bool is_in_force(const struct admission *x, const struct kith_mid *id)
 static enum kith_exit mend_renewer(struct admission *x)
 {
 	struct kith_mid id;
+	bool is_orphaned;
 
 	(void)begin(x, "renewer");
 	if (run(x) != KITH_EXIT_YES)
 		return x->c->failure.exit;
 	if (!read_exactly(x, "id", id.b, sizeof(id.b)))
 		return x->wants_renewer ? install_renewer(x, NULL) : KITH_EXIT_YES;
+	is_orphaned = kith_reply_bool(x->reply.root, "orphaned", false);
 	kith_reply_fini(&x->reply);
 	if (kith_vouch_ask(x->c, NULL, &x->reply) != KITH_EXIT_YES ||
 	    kith_chain_read(x->c, x->authority, &x->reply, &x->chain) != KITH_EXIT_YES)
 		return x->c->failure.exit;
-	if (!is_in_force(x, &id)) {
+	if (is_orphaned || !is_in_force(x, &id)) {
 		if (x->wants_renewer)
 			return install_renewer(x, &id);
 		fprintf(x->c->err,

@@ -7,6 +7,7 @@
 #include "cli/admission/delivery.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
+#include "cli/admission/chain.h"
 #include "cli/admission/vouch.h"
 #include "cli/host/place.h"
 
@@ -275,7 +276,22 @@ bool kith_renewer_directory(const struct kith_cli *c, char path[KITH_PATH_MAX])
 	return default_directory(&unreported, false, path) == KITH_EXIT_YES;
 }
 
-bool kith_renewer_installed(const struct kith_cli *c, bool introduces, struct kith_mid *id)
+static bool has_lost_parent(struct kith_cli *c, const struct kith_authority_file *f)
+{
+	struct kith_chain *chain = malloc(sizeof(*chain));
+	struct kith_reply r;
+	bool is_lost;
+
+	kith_reply_init(&r);
+	is_lost = chain != NULL && kith_vouch_ask(c, NULL, &r) == KITH_EXIT_YES &&
+		  kith_chain_read(c, f, &r, chain) == KITH_EXIT_YES &&
+		  kith_chain_is_orphaned(chain, &r);
+	kith_reply_fini(&r);
+	free(chain);
+	return is_lost;
+}
+
+bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id, bool *is_orphaned)
 {
 	char directory[KITH_PATH_MAX], path[KITH_PATH_MAX];
 	struct kith_cli unreported = *c;
@@ -286,8 +302,10 @@ bool kith_renewer_installed(const struct kith_cli *c, bool introduces, struct ki
 		kith_admit_read_authority(&unreported, path, NULL, &f) == KITH_EXIT_YES &&
 		kith_admit_authority_id(&unreported, &f, id) == KITH_EXIT_YES;
 
-	if (is_there && introduces)
+	if (is_there && is_orphaned != NULL) {
 		(void)introduce(&unreported, &f, false);
+		*is_orphaned = has_lost_parent(&unreported, &f);
+	}
 	kith_authority_wipe(&f);
 	return is_there;
 }
@@ -356,7 +374,7 @@ static enum kith_exit use_directory(struct kith_cli *c, const struct kith_args *
 		if (path_in(c, directory, count > 0 ? entries[i]->d_name : renewer_name, path) ==
 		    KITH_EXIT_YES)
 			(void)use_file(c, a, path, renew);
-		if (c->failure.exit != KITH_EXIT_YES && count > 1)
+		if (c->failure.exit != KITH_EXIT_YES && count > 0)
 			name_file(&c->failure, entries[i]->d_name);
 		if (first.exit == KITH_EXIT_YES)
 			first = c->failure;

@@ -11,9 +11,9 @@
 
 /* Sets the default directory of renewers and pools. Returns false if this user has none. */
 bool kith_renewer_directory(const struct kith_cli *c, char path[KITH_PATH_MAX]);
-/* Returns whether the default directory holds a readable renewer, and sets *id if so. `introduces`
- * also offers its delegations to kithd, as its next run would. */
-bool kith_renewer_installed(const struct kith_cli *c, bool introduces, struct kith_mid *id);
+/* Returns whether this host has a renewer, and sets its id. With `is_orphaned`, it also gives kithd
+ * the renewer's delegations, and asks whether kithd has stopped trusting the parent. */
+bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id, bool *is_orphaned);
 /* Calls `renew` with the file of --install, once that is installed. Otherwise calls it with the
  * file of --authority, or with the renewer and each pool in that or the default directory.
  * `widened` compares an installed file with the one that it replaced. */

@@ -217,6 +217,11 @@ enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_aut
 		got = kith_revocation_send(c, signer, r, reply);
 	if (got != KITH_EXIT_YES)
 		return got;
+	if (kith_reply_bool(reply->root, "isolated", false))
+		fputs("kith: warning: this kithd may be cut off, so other members may not get the "
+		      "revocation\n"
+		      "      If others run, repeat the command through one of them.\n",
+		      c->err);
 	if (r->is_member || authority.tree != NULL)
 		return check_listed(c, id, r->is_member, may_stop);
 	if (r->is_below || covers_unlisted(x, &r->what.target))

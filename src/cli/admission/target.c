@@ -205,12 +205,14 @@ static enum kith_exit install_renewer(struct kith_cli *c, const char *text)
 static enum kith_exit renewer(struct step *s)
 {
 	const char *text = kith_reply_text(s->request, s->request->root, "file", NULL);
+	bool is_orphaned = false;
 	struct kith_mid id;
 
 	if (text != NULL)
 		return install_renewer(s->c, text);
-	if (kith_renewer_installed(s->c, true, &id))
+	if (kith_renewer_installed(s->c, &id, &is_orphaned))
 		write_bytes(s, "id", id.b, sizeof(id.b));
+	kith_write_key_bool(s->reply, "orphaned", is_orphaned);
 	return KITH_EXIT_YES;
 }
 

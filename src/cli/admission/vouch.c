@@ -5,6 +5,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/rpc/ask.h"
+#include "cli/admission/current_scope.h"
 #include "cli/admission/issued.h"
 #include "seal/scope.h"
 #include "wire/vouching.h"
@@ -305,6 +306,8 @@ enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_f
 	memset(f, 0, sizeof(*f));
 	kith_vouch_path(authority, key.pk, f);
 	got = kith_vouch_check_retired(c, key.pk);
+	if (got == KITH_EXIT_YES)
+		got = kith_current_scope_check_delegate(c, authority, v);
 	if (former != NULL && kith_record_read(former->bytes, former->len, &h) != 0)
 		memset(&h, 0, sizeof(h));
 	kith_wipe(&key, sizeof(key));

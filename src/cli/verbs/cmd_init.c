@@ -53,7 +53,7 @@ static enum kith_exit describe(struct kith_cli *c, const struct kith_install *in
 	struct kith_mid mid;
 	const enum kith_file_result result = kith_place_read_installed(in->state_dir, &f, &report);
 
-	if (kith_renewer_installed(c, false, &mid))
+	if (kith_renewer_installed(c, &mid, NULL))
 		kith_hex_write(mid.b, sizeof(mid.b), renewer);
 	if ((result == KITH_FILE_OK || result == KITH_FILE_ABSENT) && kith_identity_init(&id, seed) == 0) {
 		kith_sign(&id, "kth.admit", &(struct kith_cid){{0}}, id.pk, sizeof(id.pk), signature);

@@ -10,6 +10,7 @@
 #include "cli/admission/admit_io.h"
 #include "cli/admission/confirm.h"
 #include "cli/admission/current_key.h"
+#include "cli/admission/current_scope.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/renewer_dates.h"
@@ -190,6 +191,8 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 				    old->cert.name);
 	if (got == KITH_EXIT_YES)
 		got = merge(r, &s->old, s);
+	if (got == KITH_EXIT_YES && !r->is_all)
+		got = kith_current_scope_check(r->c, &r->authority, &s->what);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_member(r->c, &r->authority, &s->what, &s->file, &s->not_after);
 	if (got != KITH_EXIT_YES)
@@ -396,7 +399,7 @@ static enum kith_exit judge_result(struct run *r)
 					     r->sent[i].member.cert.name);
 	}
 	kith_hex_write(r->chain->principal.b, sizeof(r->chain->principal.b), parent);
-	if (r->is_auto && kith_reply_bool(kith_vouch_find(&r->authorities, parent), "retired", true))
+	if (r->is_auto && kith_chain_is_orphaned(r->chain, &r->authorities))
 		return kith_cli_fail(r->c, KITH_EXIT_CONFIG, "outside_scope",
 				     "replace it with a new renewer; see kith-admission(7)",
 				     "kithd no longer trusts this renewer's parent, authority %s", parent);

@@ -9,7 +9,6 @@
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/current_key.h"
-#include "cli/admission/current_scope.h"
 #include "cli/admission/pool.h"
 #include "cli/common/answer.h"
 #include "cli/admission/vouch.h"
@@ -185,8 +184,6 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	got = read_scope(c, a, &authority, &v);
 	if (got == KITH_EXIT_YES)
 		got = kith_current_key_check(c, &authority);
-	if (got == KITH_EXIT_YES)
-		got = kith_current_scope_check_ticket(c, &authority, &v);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
