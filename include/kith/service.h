@@ -127,7 +127,7 @@ KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
  * stayed up. A member is still forgotten when its record expires. */
 KITH_API void kith_node_retain_failed(struct kith_node *n, bool on);
 /* Returns when a probe was last answered by a member whose first address has the same port as this node's,
- * on the node's clock, or KITH_NEVER. Answers from other ports do not show that a firewall passes this one. */
+ * on the node's clock, or KITH_NEVER. Only such an answer shows that a firewall passes this port. */
 KITH_API kith_us kith_node_answered_on_port(const struct kith_node *n);
 
 #ifdef __cplusplus
