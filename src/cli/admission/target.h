@@ -8,7 +8,7 @@
  *	install   file, first, keeps_keys  restarted
  *	start                              started
  *	mend      file, drops_seeds        keys, seeds (each true if it changed), alone
- *	renewer   file, or nothing         id, if the host has a renewer; kithd learns of it
+ *	renewer   file, or nothing         id and orphaned, for a renewer; kithd learns of it
  */
 #ifndef KITH_CLI_TARGET_H
 #define KITH_CLI_TARGET_H
