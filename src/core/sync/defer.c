@@ -100,7 +100,7 @@ static uint32_t pick_in_zone(struct kith_node *n, const char *zone, const struct
 	const uint32_t total = n->peers->count, first = kith_rng_below(&n->rng, total);
 	uint32_t count = 0;
 
-	for (uint32_t i = 0; i < 2 * total && count < most; i++) {
+	for (uint32_t i = 0; total > 0 && i < 2 * total && count < most; i++) {
 		struct kith_peer *p = kith_ring_at(n, (first + i) % total);
 		const bool is_new = kith_us_elapsed(p->since, n->now) < new_member_us;
 
