@@ -161,6 +161,14 @@ static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile 
 		return refused(o, "list the local addresses");
 	kith_config_init(c, profile);
 	kith_identity_configure(c, &o->id, o->epoch);
+	for (unsigned i = 0; i < o->settings.authority_count; i++)
+		if (!kith_identity_trust(c->authorities, &c->authority_count,
+					 o->settings.authorities[i])) {
+			kith_report_add(&o->errors, "authorities", 0,
+					"with those of %s, there are more than %d: remove some",
+					a->join_path, KITH_AUTHORITIES_MAX);
+			return KITH_EINVAL;
+		}
 	memcpy(c->addrs, own.addrs, sizeof c->addrs);
 	c->addr_count = own.count;
 	c->tags = (struct kith_bytes){o->settings.tags, o->settings.tags_len};

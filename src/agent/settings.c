@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/settings.h"
 #include "base/addr.h"
+#include "base/crc.h"
 
 static int refuse(struct kith_report *r, const char *field, const char *value, const char *problem)
 {
@@ -69,12 +70,27 @@ static int read_tags(struct kith_agent_settings *s, const char *const *tags, str
 	return KITH_ETOOBIG;
 }
 
+static int read_authorities(struct kith_agent_settings *s, const char *const *list,
+			    struct kith_report *r)
+{
+	for (; list != NULL && *list != NULL; list++) {
+		if (s->authority_count == KITH_AUTHORITIES_MAX)
+			return refuse(r, "authorities", *list, "is one too many: give at most 4");
+		if (kith_key_read(*list, s->authorities[s->authority_count++]) != 0)
+			return refuse(r, "authorities", *list,
+				      "is not a key: copy one from kith authority list --json");
+	}
+	return 0;
+}
+
 int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_agent_config *c,
 			     struct kith_report *r)
 {
-	const size_t first_size = offsetof(struct kith_agent_config, name); /* up to 1.1.0 */
+	const size_t first_size = offsetof(struct kith_agent_config, name);	    /* to 1.1.0 */
+	const size_t second_size = offsetof(struct kith_agent_config, authorities); /* 1.2.0 */
 
-	if (c == NULL || (c->size != sizeof *c && c->size != first_size)) {
+	if (c == NULL ||
+	    (c->size != sizeof *c && c->size != first_size && c->size != second_size)) {
 		kith_report_add(r, "size", 0, "%zu is wrong: use sizeof(struct kith_agent_config)",
 				c != NULL ? c->size : 0);
 		return KITH_EINVAL;
@@ -90,7 +106,8 @@ int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_ag
 	}
 	if (read_listen(&s->listen, c->listen != NULL ? c->listen : "[::]", r) != 0 ||
 	    read_advertise(&s->advertise, c->advertise, r) != 0 ||
-	    read_seeds(&s->seeds, c->seeds, r) != 0)
+	    read_seeds(&s->seeds, c->seeds, r) != 0 ||
+	    read_authorities(s, c->size > second_size ? c->authorities : NULL, r) != 0)
 		return KITH_EINVAL;
 	return read_tags(s, c->tags, r);
 }

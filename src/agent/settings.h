@@ -14,6 +14,7 @@ struct kith_agent_settings {
 	uint8_t tags[KITH_TAGS_MAX];
 	size_t tags_len;
 	const char *name; /* borrowed; may be NULL */
+	uint8_t authorities[KITH_AUTHORITIES_MAX][KITH_KEY_LEN], authority_count;
 };
 
 /* *s starts as zeros. Returns 0, or KITH_EINVAL or KITH_ETOOBIG with a message in r. */

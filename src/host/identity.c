@@ -232,6 +232,18 @@ void kith_identity_configure(struct kith_config *out, const struct kith_idfile *
 	kith_clock_entropy(out->choice_seed, sizeof out->choice_seed);
 }
 
+bool kith_identity_trust(uint8_t keys[KITH_AUTHORITIES_MAX][KITH_KEY_LEN], uint8_t *count,
+			 const uint8_t key[KITH_KEY_LEN])
+{
+	for (unsigned i = 0; i < *count; i++)
+		if (memcmp(keys[i], key, KITH_KEY_LEN) == 0)
+			return true;
+	if (*count == KITH_AUTHORITIES_MAX)
+		return false;
+	memcpy(keys[(*count)++], key, KITH_KEY_LEN);
+	return true;
+}
+
 /* Makes a node whose output goes nowhere. */
 static int try_node(struct kith_node **node, const struct kith_idfile *id)
 {

@@ -31,6 +31,10 @@ enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,
 					  struct kith_report *r, struct kith_report *hints);
 /* Sets the keys, certificate, epoch, version and random seeds. *out borrows from *id. */
 void kith_identity_configure(struct kith_config *out, const struct kith_idfile *id, uint32_t epoch);
+/* Adds a configured authority to those of an identity file, unless it is one of them. Returns false
+ * if the list is full. */
+bool kith_identity_trust(uint8_t keys[KITH_AUTHORITIES_MAX][KITH_KEY_LEN], uint8_t *count,
+			 const uint8_t key[KITH_KEY_LEN]);
 /* Finds an authority, by a valid delegation if it has one. Returns false if it is unknown. */
 bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],
 			  struct kith_authority *a);

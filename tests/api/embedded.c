@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: ISC */
-/* embedded JOIN_FILE STATE_DIR [NAME]: a member that answers each query with its pick of "web". */
+/* embedded JOIN_FILE STATE_DIR [NAME]: a member that answers each query with its pick of "web".
+ * It also trusts the key in the environment variable AUTHORITY. */
 #include <kith/agent.h>
 #include <kith/broadcast.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 static void read_messages(struct kith_agent *a)
 {
@@ -25,6 +27,7 @@ static void read_messages(struct kith_agent *a)
 int main(int argc, char **argv)
 {
 	struct kith_agent_config config = {.size = sizeof config, .listen = "127.0.0.1:0"};
+	const char *const authorities[] = {getenv("AUTHORITY"), NULL};
 	const struct kith_agent_event *e;
 	struct kith_member self;
 	struct kith_agent *a;
@@ -35,6 +38,7 @@ int main(int argc, char **argv)
 	config.join_file = argv[1];
 	config.state_dir = argv[2];
 	config.name = argv[3];
+	config.authorities = authorities;
 	if (kith_agent_open(&a, &config, why, sizeof why) != 0) {
 		fprintf(stderr, "%s\n", why);
 		return 1;

@@ -276,6 +276,31 @@ def replacing_the_authority():
     check("the delegate renews, and the heir revokes the ticket", c.job.process.wait(30) == 78)
 
 
+def second_retirement():
+    clock = Clock("all")
+    web, app, bare = (Host(name, clock) for name in ("web", "app", "bare"))
+    web.kith("init", "prod", "--name", "web", "--state", "web", "--seed", web.listen)
+    web.start()
+    web.kith("authority", "vouch", "new", "--vouches", *ROOT)
+    web.kith("renew", "web", *NEW)
+    web.kith("authority", "retire", "--heir", "new.authority", *ROOT)
+    heir = next(a["key"] for a in web.ask("authority", "list")["authorities"] if a["by"])
+    web.stop(signal.SIGTERM)
+    web.start(options=("-o", "security.authority=" + heir))
+    for host in app, bare:
+        host.install(web.kith("admit", host.name, *NEW).stdout)
+    if not (app.embed(AUTHORITY=heir) and bare.embed()):
+        return
+    until(lambda: web.sees(app) and web.sees(bare))
+    web.kith("authority", "retire", "--expel", *ROOT)
+    check("a second retirement stops an embedded member", until(lambda: bare.process.poll() is not None))
+    web.kith("event", "afterwards")
+    check("unless it trusts the heir", until(lambda: "event afterwards" in app.log.read_text()))
+    bare.embed(AUTHORITY=heir)
+    web.kith("event", "later")
+    check("and that key brings the other back", until(lambda: "event later" in bare.log.read_text()))
+
+
 def expiry_and_loss():
     c = Cluster()
     for host in c.running():
@@ -323,4 +348,4 @@ def days_left(host):
 
 
 run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, outdated_files, replacing_the_authority,
-    isolated_member, expiry_and_loss, silent_ends)
+    second_retirement, isolated_member, expiry_and_loss, silent_ends)

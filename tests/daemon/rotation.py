@@ -13,7 +13,6 @@ from pathlib import Path
 
 from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
 
-SOURCE = Path(__file__).resolve().parents[2]
 ROOT = ("-a", "prod.authority")
 ROTATE = ("key", "rotate", *ROOT)
 TIMEOUT, REFUSED, BAD = 5, 6, 78
@@ -51,14 +50,8 @@ def bring_up(first, *hosts):
 
 
 def embed(first, host):
-    if not (BUILD / ".libs/libkith.so").exists():
-        check("an embedded member takes part # SKIP by design: this build has no shared library", True)
+    if not host.embed():
         return bring_up(first, host)
-    sanitizer = ["-fsanitize=" + os.environ["SANITIZER"]] if os.environ.get("SANITIZER") else []
-    subprocess.run([*os.environ.get("CC", "cc").split(), *sanitizer, "-I", SOURCE / "include",
-                    SOURCE / "tests/api/embedded.c", BUILD / ".libs/libkith.so",
-                    f"-Wl,-rpath,{BUILD}/.libs", "-o", "member"], check=True)
-    host.spawn(["./member", host.name + "/cluster.join", host.name, host.name])
     return until(lambda: first.sees(host))
 
 

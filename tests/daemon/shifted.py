@@ -98,6 +98,20 @@ class Host:
                                             stderr=log)
         processes.append(self.process)
 
+    def embed(self, **environment):
+        """Runs tests/api/embedded.c from this state directory. Returns False in a static build."""
+        if not (BUILD / ".libs/libkith.so").exists():
+            check("an embedded member takes part # SKIP by design: this build has no shared library", True)
+            return False
+        source = Path(__file__).resolve().parents[2]
+        sanitizer = ["-fsanitize=" + os.environ["SANITIZER"]] if os.environ.get("SANITIZER") else []
+        subprocess.run([*os.environ.get("CC", "cc").split(), *sanitizer, "-I", source / "include",
+                        source / "tests/api/embedded.c", BUILD / ".libs/libkith.so",
+                        f"-Wl,-rpath,{BUILD}/.libs", "-o", "member"], check=True)
+        self.env.update(environment)
+        self.spawn(["./member", self.name + "/cluster.join", self.name, self.name])
+        return True
+
     def launch(self, *words):
         self.spawn([self.kithd, "-c", "none.conf", "--state", self.name, "--socket",
                     self.env["KITH_SOCKET"],

@@ -31,22 +31,16 @@ static int collect_authorities(struct kith_setup *s, const struct kith_conf *c,
 	s->authority_count = s->id.authority_count;
 	for (size_t i = 0; i < count; i++) {
 		uint8_t key[KITH_KEY_LEN];
-		bool known = false;
 
 		if (kith_key_read(kith_conf_item(c, KITH_OPTION_SECURITY_AUTHORITY, i), key) != 0)
 			continue; /* it was judged when it was read */
-		for (uint8_t j = 0; j < s->authority_count; j++)
-			known = known || memcmp(s->authorities[j], key, sizeof key) == 0;
-		if (known)
-			continue;
-		if (s->authority_count == KITH_AUTHORITIES_MAX) {
+		if (!kith_identity_trust(s->authorities, &s->authority_count, key)) {
 			kith_conf_blame(c, KITH_OPTION_SECURITY_AUTHORITY, i, r,
 					"more than %d authorities, including those in the identity "
 					"file; remove some",
 					KITH_AUTHORITIES_MAX);
 			return BAD;
 		}
-		memcpy(s->authorities[s->authority_count++], key, sizeof key);
 	}
 	return 0;
 }

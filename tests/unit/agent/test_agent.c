@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/agent.h"
+#include "base/crc.h"
 #include "support/tmpdir.h"
 #include "support/omit.h"
 #include <fcntl.h>
@@ -181,6 +182,7 @@ static void bad_settings_write_nothing(void **state)
 	REFUSES(advertise, LIST("0.0.0.0"), KITH_EINVAL, "'0.0.0.0'");
 	REFUSES(advertise, LIST("::1", "::1", "::1", "::1", "::1"), KITH_EINVAL, "at most 4");
 	REFUSES(seeds, LIST("a b"), KITH_EINVAL, "'a b'");
+	REFUSES(authorities, LIST("prod"), KITH_EINVAL, "'prod' is not a key");
 	REFUSES(tags, LIST("a=b", "role"), KITH_EINVAL, "'role'");
 	REFUSES(tags, LIST(long_text), KITH_ETOOBIG, "512");
 	REFUSES(join_file, tmpdir_file(&dirs[1], "absent"), KITH_ENOTFOUND, "absent");
@@ -396,6 +398,33 @@ static void the_first_size_of_the_configuration_still_opens(void **state)
 	assert_string_equal(self_of(0).name, "a");
 }
 
+static void the_size_of_1_2_0_has_no_authorities(void **state)
+{
+	(void)state;
+	configs[0].size = offsetof(struct kith_agent_config, authorities);
+	configs[0].authorities = LIST("beyond the end");
+	start(0);
+	assert_string_equal(self_of(0).name, "a");
+}
+
+static void the_authority_of_the_file_counts_towards_the_limit(void **state)
+{
+	char texts[KITH_AUTHORITIES_MAX][KITH_KEY_TEXT_LEN + 1];
+
+	(void)state;
+	for (int i = 0; i < KITH_AUTHORITIES_MAX; i++) {
+		const uint8_t seed[KITH_KEY_LEN] = {(uint8_t)(20 + i)};
+		uint8_t key[KITH_KEY_LEN];
+
+		assert_int_equal(kith_identity_public(seed, key, NULL), 0);
+		kith_key_write(key, texts[i]);
+	}
+	REFUSES(authorities, LIST(texts[0], texts[1], texts[2], texts[3]), KITH_EINVAL,
+		"more than 4");
+	configs[0].authorities = LIST(texts[0], texts[1], texts[2], texts[0]);
+	start(0);
+}
+
 static void await_outcome(uint32_t token, enum kith_outcome outcome)
 {
 	struct kith_query_result result;
@@ -464,6 +493,10 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_wrong_key_warns_until_it_is_reloaded, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(the_first_size_of_the_configuration_still_opens,
+						setup, teardown),
+		cmocka_unit_test_setup_teardown(the_size_of_1_2_0_has_no_authorities, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(the_authority_of_the_file_counts_towards_the_limit,
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(results_and_the_timeout_of_a_query_end_the_wait,
 						setup, teardown),
