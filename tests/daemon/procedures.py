@@ -236,7 +236,13 @@ def isolated_member():
     for host in c.running()[1:]:
         c.switch_off(host)
     until(lambda: c.web.ask("members")["isolated"])
-    check("isolation gives a warning", "may be cut off" in c.kith("revoke", "off", "-q", *ROOT).stderr)
+    said = c.kith("revoke", "off", *ROOT, code=6).stderr
+    check("an isolated member cannot confirm a revocation", "may be cut off" in said, said)
+    check("    but the command names the host's secrets", "cluster key" in said, said)
+    narrow = c.web.ask("authority", "vouch", "site", "--no-events", "--expel", *ROOT)
+    check("nor can it confirm a narrower scope", narrow["error"]["code"] == "isolated", narrow)
+    c.start(c.db, c.job)
+    check("the repeat succeeds once the member reaches a majority", c.kith("revoke", "off", *ROOT))
 
 
 def replacing_the_authority():

@@ -199,6 +199,30 @@ static enum kith_exit expels_daemon(struct kith_cli *c, const struct kith_impact
 	return got;
 }
 
+enum kith_exit kith_revocation_check_reach(struct kith_cli *c, const char *noun)
+{
+	struct kith_cli unreported = *c;
+	struct kith_reply status;
+	bool is_isolated;
+
+	unreported.json = false;
+	(void)ask_status(&unreported, &status);
+	/* Isolation begins when a third has failed, but a majority is the best side of a cut. */
+	is_isolated = kith_reply_bool(status.root, "isolated", true) &&
+		      kith_reply_uint(status.root, "members.alive", 0) <=
+			      kith_reply_uint(status.root, "members.failed", 0);
+	kith_reply_fini(&status);
+	if (!is_isolated)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "isolated",
+			     "see kith status; if other members run, repeat the command through "
+			     "one of them\nif they are down, they get it from this kithd when they "
+			     "return",
+			     "kithd has stored the %s, but may be cut off, so other members may "
+			     "not know of it",
+			     noun);
+}
+
 enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
 				       struct kith_impact *x, const struct kith_revoking *r,
 				       struct kith_reply *reply)
@@ -217,17 +241,16 @@ enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_aut
 		got = kith_revocation_send(c, signer, r, reply);
 	if (got != KITH_EXIT_YES)
 		return got;
-	if (kith_reply_bool(reply->root, "isolated", false))
-		fputs("kith: warning: this kithd may be cut off, so other members may not get the "
-		      "revocation\n"
-		      "      If others run, repeat the command through one of them.\n",
-		      c->err);
 	if (r->is_member || authority.tree != NULL)
-		return check_listed(c, id, r->is_member, may_stop);
-	if (r->is_below || covers_unlisted(x, &r->what.target))
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "unconfirmed", higher_hint,
-			     "kithd has stored the revocation, but another authority may have "
-			     "signed for %s, which then stays valid",
-			     id);
+		got = check_listed(c, id, r->is_member, may_stop);
+	else if (!r->is_below && !covers_unlisted(x, &r->what.target))
+		got = kith_cli_fail(
+			c, KITH_EXIT_REFUSED, "unconfirmed", higher_hint,
+			"kithd has stored the revocation, but another authority may have "
+			"signed for %s, which then stays valid",
+			id);
+	/* The failed members that made kithd look isolated may be the ones that it has expelled. */
+	if (got == KITH_EXIT_YES && kith_reply_bool(reply->root, "isolated", false))
+		got = kith_revocation_check_reach(c, "revocation");
+	return got;
 }

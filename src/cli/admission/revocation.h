@@ -22,9 +22,13 @@ struct kith_revoking {
  * finishes `reply`. */
 enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_authority_file *signer,
 				    const struct kith_revoking *r, struct kith_reply *reply);
-/* The same, but succeeds only if kithd also refuses the target. `x` belongs to the signer. */
+/* The same, but succeeds only if kithd also refuses the target, and is not cut off. `x` belongs to
+ * the signer. */
 enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
 				       struct kith_impact *x, const struct kith_revoking *r,
 				       struct kith_reply *reply);
+/* Fails with the code "isolated" if kithd is isolated, and reaches no majority of the members.
+ * `noun` names the stored record in the message. */
+enum kith_exit kith_revocation_check_reach(struct kith_cli *c, const char *noun);
 
 #endif

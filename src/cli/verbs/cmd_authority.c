@@ -11,6 +11,7 @@
 #include "cli/admission/pool.h"
 #include "cli/admission/renewer_new.h"
 #include "cli/admission/retire.h"
+#include "cli/admission/revocation.h"
 #include "cli/admission/seeds.h"
 #include "cli/admission/vouch.h"
 
@@ -290,6 +291,9 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		got = is_pool || is_listed(impact, &id)
 			      ? kith_vouch_tell(c, last_of(&f))
 			      : kith_vouch_try_to_tell(c, last_of(&f), &is_told);
+	if (got == KITH_EXIT_YES && is_told && !is_new &&
+	    kith_limits_widened(kith_limits_of_scope(&v), kith_limits_of_scope(&former)) != 0)
+		got = kith_revocation_check_reach(c, "narrower scope");
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
 	kith_impact_close(impact);

@@ -265,7 +265,8 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 			     kith_reply_text(&r, r.root, "revoked.name", name),
 			     kith_reply_text(&r, r.root, "revoked.id", "?"));
 	}
-	if (got == KITH_EXIT_YES && !(is_ticket && kith_change_is_none(&r)))
+	if (got == KITH_EXIT_YES ? !(is_ticket && kith_change_is_none(&r))
+				 : strcmp(c->failure.code, "isolated") == 0)
 		advise(c, is_ticket, t);
 	kith_reply_fini(&r);
 	return got;
