@@ -282,6 +282,16 @@ def replacing_the_authority():
     check("the delegate renews, and the heir revokes the ticket", c.job.process.wait(30) == 78)
 
 
+def left_behind():
+    clock = Clock("all")
+    web = found(clock, "web")
+    web.start()
+    web.kith("authority", "vouch", "new", "--vouches", *ROOT)
+    check("a host with a valid signer has no such problem", "signer_retired" not in web.problems())
+    web.kith("authority", "retire", "--heir", "new.authority", "--expel", *ROOT)
+    check("while it waits for an heir, an expelled host is not healthy", "signer_retired" in web.problems())
+
+
 def second_retirement():
     clock = Clock("all")
     web, app, bare = (Host(name, clock) for name in ("web", "app", "bare"))
@@ -354,4 +364,4 @@ def days_left(host):
 
 
 run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, outdated_files, replacing_the_authority,
-    second_retirement, isolated_member, expiry_and_loss, silent_ends)
+    left_behind, second_retirement, isolated_member, expiry_and_loss, silent_ends)

@@ -14,6 +14,14 @@ static bool next_delegation(const struct kith_node *node, const uint8_t *id, uin
 	return false;
 }
 
+bool kith_signer_is_in_force(const struct kith_node *node, const uint8_t signer[16])
+{
+	struct kith_authority a;
+	uint32_t cursor = 0;
+
+	return next_delegation(node, signer, &cursor, &a);
+}
+
 /* Replaces the id with that of its only parent. Of two parents, one may have adopted the key. */
 static bool ascend(const struct kith_node *node, uint8_t *id)
 {

@@ -97,6 +97,8 @@
 	X(SERVICES_LOST, "services_lost", FAULT, "")                                               \
 	X(SERVICES_QUEUED, "services_queued", NOTE,                                                \
 	  "wait: kithd publishes up to 10 a second, failures and drains first")                    \
+	X(SIGNER_RETIRED, "signer_retired", FAULT,                                                 \
+	  "repeat this host's admission with --reissue and a current authority file")              \
 	X(TABLE_FULL, "table_full", FAULT, "raise limits.max-members on all hosts")                \
 	X(TCP_BLOCKED, "tcp_blocked", FAULT, "")                                                   \
 	X(TICKET_FULL, "ticket_full", NOTE,                                                        \

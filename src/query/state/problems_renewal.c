@@ -2,6 +2,8 @@
 /* The problems of kith status that concern renewers and delegations. */
 #include "query/state/problems.h"
 
+#include "query/services/signers.h"
+
 #include <stdio.h>
 
 enum { DAY_S = 86400 };
@@ -47,8 +49,18 @@ static void uncovered_members(struct kith_condition *s)
 		     s->expiries.first_uncovered.name, more);
 }
 
+/* The node keeps running while it waits for a delegation from the heir, also after each start. */
+static void retired_signer(struct kith_condition *s)
+{
+	if (!kith_signer_is_in_force(s->app->host.node, s->self.issuer))
+		kith_problem(
+			s, KITH_PROBLEM(SIGNER_RETIRED),
+			"this host's signer is retired; kithd stops unless an heir takes it over");
+}
+
 void kith_problems_of_renewal(struct kith_condition *s)
 {
+	retired_signer(s);
 	overdue_renewals(s);
 	uncovered_members(s);
 	ending_authorities(s);
