@@ -72,6 +72,9 @@ ask a renew --auto -a renewers
 "$kith" key new >dropped.key
 ask a key add dropped.key --state a
 ask a key drop "$(ask a key list --state a --plain | awk 'NR == 2 { print $1 }')" --state a
+# The identity files and tickets above keep the former key, so they join only by the stored grace period.
+ask a key rotate -a test.authority
+"$kith" key copy test.authority -a app.pool
 ask b register web:8080 --tag v2
 until_true ask a services web node=b
 ask left leave
@@ -86,7 +89,7 @@ stop app-1
 stop b
 stop a
 # The file machine belongs to the machine that records.
-rm -f a/lock app-1/lock app-1/machine
+rm -f a/lock a/join.lock app-1/lock app-1/join.lock app-1/machine
 mkdir "$top_srcdir/tests/compat/releases/$1/files" &&
 	cp -R a sealed passphrase ./*.authority ./*.issued fresh.join worker.ticket initial.conf kith.conf \
 		b.renewer app.pool app-1 dropped.key remembered.txt stored.txt settings.txt \
