@@ -14,12 +14,19 @@ static bool next_delegation(const struct kith_node *node, const uint8_t *id, uin
 	return false;
 }
 
-bool kith_signer_is_in_force(const struct kith_node *node, const uint8_t signer[16])
+bool kith_signer_is_retired(const struct kith_node *node, const uint8_t signer[16])
 {
 	struct kith_authority a;
-	uint32_t cursor = 0;
+	bool is_known = false;
 
-	return next_delegation(node, signer, &cursor, &a);
+	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);) {
+		if (memcmp(a.id, signer, ID_LEN) != 0)
+			continue;
+		if (!a.is_retired)
+			return false;
+		is_known = true;
+	}
+	return is_known;
 }
 
 /* Replaces the id with that of its only parent. Of two parents, one may have adopted the key. */

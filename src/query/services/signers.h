@@ -7,8 +7,8 @@
 
 /* Returns true for a ticket, a pool or an unknown key: their hosts choose their own names. */
 bool kith_signer_is_ticket(const struct kith_node *node, const uint8_t signer[16]);
-/* Returns false if the key is retired on every path, or unknown. */
-bool kith_signer_is_in_force(const struct kith_node *node, const uint8_t signer[16]);
+/* Returns whether the key is known, and retired on every path. An expired key becomes unknown. */
+bool kith_signer_is_retired(const struct kith_node *node, const uint8_t signer[16]);
 /* Returns whether `signer` is `principal`, or its renewer, or a ticket of that pool. */
 bool kith_signer_acts_for(const struct kith_node *node, const uint8_t signer[16],
 			  const uint8_t principal[16]);

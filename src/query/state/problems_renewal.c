@@ -52,7 +52,7 @@ static void uncovered_members(struct kith_condition *s)
 /* The node keeps running while it waits for a delegation from the heir, also after each start. */
 static void retired_signer(struct kith_condition *s)
 {
-	if (!kith_signer_is_in_force(s->app->host.node, s->self.issuer))
+	if (kith_signer_is_retired(s->app->host.node, s->self.issuer))
 		kith_problem(
 			s, KITH_PROBLEM(SIGNER_RETIRED),
 			"this host's signer is retired; kithd stops unless an heir takes it over");
