@@ -78,7 +78,7 @@ static int read_authorities(struct kith_agent_settings *s, const char *const *li
 			return refuse(r, "authorities", *list, "is one too many: give at most 4");
 		if (kith_key_read(*list, s->authorities[s->authority_count++]) != 0)
 			return refuse(r, "authorities", *list,
-				      "is not a key: copy one from kith authority list --json");
+				      "is not a key: use one in the form of security.authority");
 	}
 	return 0;
 }
