@@ -108,6 +108,11 @@ def grace():
     check("a later ticket moves no host to a former key that it never had", is_current(fresh))
     done = first.kith("key", "copy", "stale", *ROOT, code=REFUSED)
     check("no dropped key is copied", is_current(first) and "key of stale" in done.stderr, done)
+    shutil.copy("prod.authority", "locked")
+    Path("word").write_text("correct horse\n")
+    first.kith("key", "passphrase", "locked", "--new", "word")
+    done = first.kith("key", "copy", "stale", "-a", "locked", code=REFUSED)
+    check("nor to a file with a passphrase", keys("locked") == keys("prod.authority"), done)
     first.kith("key", "copy", "prod.authority", "-a", "stale")
     check("another authority file takes the key", keys("stale") == keys("prod.authority"))
 

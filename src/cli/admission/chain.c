@@ -327,7 +327,7 @@ enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_f
 			       struct kith_reply *r, struct kith_chain *chain)
 {
 	uint8_t key[KITH_KEY_LEN];
-	const enum kith_exit got = kith_admit_identity(c, file->seed, key, NULL);
+	const enum kith_exit got = kith_admit_public_key(c, file, key);
 
 	if (got != KITH_EXIT_YES)
 		return got;

@@ -73,15 +73,6 @@ static enum kith_exit report_error(struct kith_cli *c, const char *path, int err
 				   "%s", path);
 }
 
-static enum kith_exit public_key(struct kith_cli *c, const struct kith_authority_file *authority,
-				 uint8_t key[KITH_KEY_LEN])
-{
-	if (!authority->is_sealed)
-		return kith_admit_identity(c, authority->seed, key, NULL);
-	memcpy(key, authority->public_key, KITH_KEY_LEN);
-	return kith_admit_start(c);
-}
-
 /* A restarted chain is an error too: it cannot prove that no entry before it was removed. */
 static enum kith_exit report_break(struct kith_cli *c, const char *path, size_t line, uint64_t count,
 				   bool restarts)
@@ -123,7 +114,7 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 	struct kith_log_link last = start;
 	struct kith_log_file f;
 	struct kith_cid cid;
-	enum kith_exit got = public_key(c, authority, key);
+	enum kith_exit got = kith_admit_public_key(c, authority, key);
 
 	if (got != KITH_EXIT_YES)
 		return got;

@@ -92,17 +92,24 @@ enum kith_exit kith_admit_unlock(struct kith_cli *c, const struct kith_authority
 			     "the authority's key is invalid; restore its file from a copy");
 }
 
+enum kith_exit kith_admit_public_key(struct kith_cli *c, const struct kith_authority_file *f,
+				     uint8_t key[KITH_KEY_LEN])
+{
+	if (!f->is_sealed)
+		return kith_admit_identity(c, f->seed, key, NULL);
+	memcpy(key, f->public_key, KITH_KEY_LEN);
+	return kith_admit_start(c);
+}
+
 enum kith_exit kith_admit_authority_id(struct kith_cli *c,
 				       const struct kith_authority_file *authority,
 				       struct kith_mid *id)
 {
-	struct kith_identity key;
-	const enum kith_exit got = kith_admit_unlock(c, authority, &key);
+	uint8_t key[KITH_KEY_LEN];
+	const enum kith_exit got = kith_admit_public_key(c, authority, key);
 
-	if (got == KITH_EXIT_YES) {
-		kith_authority_id(id->b, key.pk);
-		kith_wipe(&key, sizeof(key));
-	}
+	if (got == KITH_EXIT_YES)
+		kith_authority_id(id->b, key);
 	return got;
 }
 

@@ -22,6 +22,9 @@ enum kith_exit kith_admit_authority(struct kith_cli *c, const char *cluster,
 /* The authority's key, to be wiped. */
 enum kith_exit kith_admit_unlock(struct kith_cli *c, const struct kith_authority_file *authority,
 				 struct kith_identity *id);
+/* These two need no passphrase. */
+enum kith_exit kith_admit_public_key(struct kith_cli *c, const struct kith_authority_file *f,
+				     uint8_t key[KITH_KEY_LEN]);
 enum kith_exit kith_admit_authority_id(struct kith_cli *c,
 				       const struct kith_authority_file *authority,
 				       struct kith_mid *id);

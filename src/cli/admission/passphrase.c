@@ -164,7 +164,10 @@ enum kith_exit kith_passphrase_open(struct kith_cli *c, const char *path,
 	kith_wipe(words, sizeof(words));
 	if (fd >= 0)
 		close(fd);
-	return got == KITH_EXIT_YES ? judge(c, error, path) : got;
+	if (got == KITH_EXIT_YES)
+		got = judge(c, error, path);
+	/* The passphrase protects only the seed, and not the public key beside it. */
+	return got == KITH_EXIT_YES ? kith_admit_identity(c, f->seed, f->public_key, NULL) : got;
 }
 
 bool kith_passphrase_may_ask(void)

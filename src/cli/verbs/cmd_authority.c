@@ -116,11 +116,7 @@ static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kit
 	else if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, &report, path, NULL);
 	kith_report_clear(&report);
-	if (got == KITH_EXIT_YES && f->is_sealed)
-		memcpy(key, f->public_key, KITH_KEY_LEN);
-	else if (got == KITH_EXIT_YES)
-		got = kith_admit_identity(c, f->seed, key, NULL);
-	return got;
+	return got == KITH_EXIT_YES ? kith_admit_public_key(c, f, key) : got;
 }
 
 /* How it was vouched for before; NULL: it is new. */
@@ -345,9 +341,7 @@ static void read_labels(void *ctx, const struct kith_authority_file *f)
 	struct kith_signed log = {.all = NULL};
 	struct kith_mid id;
 
-	if (f->is_sealed)
-		kith_authority_id(id.b, f->public_key);
-	else if (kith_admit_authority_id(&x->c, f, &id) != KITH_EXIT_YES)
+	if (kith_admit_authority_id(&x->c, f, &id) != KITH_EXIT_YES)
 		return;
 	add_label(x, &id, slash != NULL ? slash + 1 : f->path);
 	if (!kith_vouch_is_pool_file(f) && kith_signed_read_hosts(&x->c, f, &id, 0, &log) == KITH_EXIT_YES)
