@@ -60,6 +60,14 @@ code=$? out=$(cat "$tmp/waiter.log")
 claim_exit "--wait outlasts the restart, and the check is retried" 0 "web is in use"
 check "the service is then in the answers" holds 'web==1'
 
+release 'echo wrong release; exit 2'
+ask a -q undrain web
+check "an undrain without a drain runs the check too" until_true shows web 'wrong release'
+try undrain web --wait --for 0s
+claim_exit "and --wait does not trust the earlier pass" 1 "web has not passed the check service:web again"
+release 'exit 0'
+check "but the next one" ask a -q undrain web --wait --for 20s
+
 printf '[service.slow]\ncheck.exec = true\ncheck.interval = 1h\ncheck.passes = 1000\n' >>"$tmp/none.conf"
 ask a -q reload
 ask a -q drain slow

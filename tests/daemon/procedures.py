@@ -241,7 +241,11 @@ def isolated_member():
     check("    but the command names the host's secrets", "cluster key" in said, said)
     narrow = c.web.ask("authority", "vouch", "site", "--no-events", "--expel", *ROOT)
     check("nor can it confirm a narrower scope", narrow["error"]["code"] == "isolated", narrow)
+    c.kith("register", "web:80")
+    said = c.kith("undrain", "--wait", "--for", "0s", code=1).stderr
+    check("nor that its services are in use", "may be cut off" in said, said)
     c.start(c.db, c.job)
+    check("which they are beside a majority", c.kith("undrain", "--wait"))
     check("the repeat succeeds once the member reaches a majority", c.kith("revoke", "off", *ROOT))
 
 

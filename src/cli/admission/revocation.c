@@ -201,18 +201,7 @@ static enum kith_exit expels_daemon(struct kith_cli *c, const struct kith_impact
 
 enum kith_exit kith_revocation_check_reach(struct kith_cli *c, const char *noun)
 {
-	struct kith_cli unreported = *c;
-	struct kith_reply status;
-	bool is_isolated;
-
-	unreported.json = false;
-	(void)ask_status(&unreported, &status);
-	/* Isolation begins when a third has failed, but a majority is the best side of a cut. */
-	is_isolated = kith_reply_bool(status.root, "isolated", true) &&
-		      kith_reply_uint(status.root, "members.alive", 0) <=
-			      kith_reply_uint(status.root, "members.failed", 0);
-	kith_reply_fini(&status);
-	if (!is_isolated)
+	if (!kith_ask_is_cut_off(c))
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "isolated",
 			     "see kith status; if other members run, repeat the command through "

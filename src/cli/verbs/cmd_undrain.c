@@ -125,6 +125,24 @@ static enum kith_exit explain(struct kith_cli *c, struct kith_reply *r, const ch
 			     is_ttl ? "report" : "result", name);
 }
 
+/* A service that was not drained keeps its health, which may be that of the replaced program. */
+static enum kith_exit confirm(struct kith_cli *c, struct kith_reply *r, const char *id)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "checks"));
+	struct kith_value check;
+
+	while (kith_value_next(&walk, &check))
+		if (strcmp(kith_reply_text(r, check, "service", ""), id) == 0 &&
+		    kith_reply_bool(check, "unconfirmed", false))
+			return kith_cli_fail(c, KITH_EXIT_NO, "not_serving",
+					     "the service is still in the answers; drain or repair "
+					     "it, or use a longer --for",
+					     "%s has not passed the check %s again: %s", id,
+					     kith_reply_text(r, check, "id", "?"),
+					     kith_reply_text(r, check, "output", ""));
+	return KITH_EXIT_YES;
+}
+
 /* Fails unless the service is in use, with the output of a critical check of its own or the host's.
  */
 static enum kith_exit judge(struct kith_cli *c, struct kith_reply *r, const char *id)
@@ -136,7 +154,7 @@ static enum kith_exit judge(struct kith_cli *c, struct kith_reply *r, const char
 
 	(void)kith_value_text(kith_value_get(kith_reply_get(r->root, "states"), id), &state);
 	if (kith_bytes_are(state, "serving"))
-		return KITH_EXIT_YES;
+		return confirm(c, r, id);
 	while (!kith_bytes_are(state, "drained") && kith_value_next(&walk, &check)) {
 		const char *service = kith_reply_text(r, check, "service", "");
 
@@ -182,6 +200,11 @@ static enum kith_exit look(struct undrain *u)
 		got = u->id != NULL ? judge(u->cli, &r, u->id) : judge_all(u->cli, &r, &r);
 	if (got == KITH_EXIT_YES && u->id == NULL)
 		got = judge_all(u->cli, &r, &u->before);
+	if (got == KITH_EXIT_YES && kith_reply_bool(r.root, "isolated", false) &&
+	    kith_ask_is_cut_off(u->cli))
+		got = kith_cli_fail(u->cli, KITH_EXIT_NO, "isolated", "see kith status",
+				    "this host may be cut off, so the other hosts may not use its "
+				    "services");
 	u->cli->failure.outcome = "done";
 	kith_reply_fini(&r);
 	return got;

@@ -47,6 +47,8 @@ static void write_checked(struct kith_request *r, const struct kith_checked *c)
 	kith_write_key_text(&r->w, "output", r->access == KITH_ACCESS_FULL ? c->output : note);
 	if (c->health == KITH_SERVICE_CRITICAL && (!c->is_known || kith_checked_passes(c) > 0))
 		kith_write_key_u64(&r->w, "passed", kith_checked_passes(c));
+	if (c->check.kind != KITH_CHECK_TTL && !c->has_passed)
+		kith_write_key_bool(&r->w, "unconfirmed", true);
 	kith_write_end(&r->w);
 }
 

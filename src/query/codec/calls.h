@@ -212,6 +212,8 @@
  * kith.checks       {"id": of a service of this host, or of a check (default: all)}
  *	"checks": [CHECK and {"service": id|"" (of the whole host),"health","since","output" (of the last
  *		result, at most 4096 bytes)}]; "body" only for a client that may make changes
+ *	A check has "unconfirmed": true until a run passes that began after kithd's start, the check's
+ *	last edit and the last undrain; never a check of kind ttl.
  *	"states": {id of each local service: "serving"|"drained"|"withheld"|"critical"|"queued"}
  *	error not_found
  *

@@ -200,7 +200,7 @@ static void take_over(struct entry *e, struct entry *old)
 	e->shown.check = begun.shown.check;
 	e->due = begun.due;
 	e->begun_at = e->awake_at = begun.begun_at;
-	e->has_passed = false;
+	e->shown.has_passed = false;
 	e->token = 0; /* what runs is the former one */
 	e->row = 0;
 }
@@ -310,6 +310,23 @@ void kith_checks_recheck(struct kith_checks *c, kith_us now, const char *service
 	kith_checks_set_deadline(c);
 }
 
+void kith_checks_hurry(struct kith_checks *c, kith_us now, const char *service)
+{
+	struct group *g = kith_checks_group(c, service);
+
+	for (uint32_t i = 0; g != NULL && i < g->count; i++) {
+		struct entry *e = &g->entries[i];
+
+		if (is_ttl(e))
+			continue;
+		e->begun_at = now;
+		e->shown.has_passed = false;
+		if (e->token == 0)
+			e->due = now;
+	}
+	kith_checks_set_deadline(c);
+}
+
 /* --- results --------------------------------------------------------------------------------- */
 
 /* A NUL becomes a blank. Without memory the former one stays. */
@@ -368,7 +385,7 @@ static void retry_until_passed(struct entry *e, kith_us now)
 {
 	const kith_us gap_us = kith_us_max(KITH_CHECKS_FIRST, kith_us_elapsed(e->begun_at, now) / 8);
 
-	if (!e->has_passed || e->shown.needs_pass)
+	if (!e->shown.has_passed || e->shown.needs_pass)
 		e->due = kith_us_min(e->due, kith_us_add(now, gap_us));
 }
 
@@ -392,7 +409,10 @@ void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 	e->is_last = false;
 	e->due = next_due(c, e, now);
 	e->shown.believed = kith_us_add(e->due, KITH_CHECKS_BELIEVED);
-	e->has_passed |= health != KITH_SERVICE_CRITICAL;
+	if (e->started < e->begun_at) /* it was under way at an undrain */
+		e->due = now;
+	else
+		e->shown.has_passed |= health != KITH_SERVICE_CRITICAL;
 	if (e->shown.health == KITH_SERVICE_CRITICAL) /* else failures would reach their threshold early */
 		retry_until_passed(e, now);
 	if (needed_pass && !e->shown.needs_pass)

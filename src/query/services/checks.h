@@ -36,6 +36,7 @@ struct kith_checked {
 	kith_us believed;                /* until when, if the host's program restarts meanwhile */
 	bool is_suspended;               /* TTL: the program stops, and `believed` is the exact deadline */
 	bool needs_pass;                 /* it has been critical since kith_checks_recheck() */
+	bool has_passed;                 /* a run since the last start, edit or undrain was not critical */
 };
 
 /* What the checks of one service say together. */
@@ -66,6 +67,8 @@ KITH_MUST_USE int kith_checks_set(struct kith_checks *c, kith_us now, const char
 /* Makes the checks of a service critical until they pass anew, whatever their initial health, and due at
  * once. A run that is under way does not count. A TTL check needs a new report, unless `keeps_reports`. */
 void kith_checks_recheck(struct kith_checks *c, kith_us now, const char *service, bool keeps_reports);
+/* Makes the checks of a service due at once, and clears has_passed. Their health stays. */
+void kith_checks_hurry(struct kith_checks *c, kith_us now, const char *service);
 /* Returns how many results in a row were better than the check's health. */
 uint16_t kith_checked_passes(const struct kith_checked *checked);
 /* The i-th, those of a service together, by its id; NULL after the last. Borrowed until the next call

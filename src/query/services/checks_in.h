@@ -23,7 +23,6 @@ struct entry {
 	bool has_report;	   /* TTL: since this process started */
 	bool is_last;		   /* kith_checks_run_last() awaits its result */
 	kith_us begun_at;	   /* its registration, its last edit or the last undrain */
-	bool has_passed;	   /* a result since then was not critical */
 	kith_us awake_at;	   /* TTL: when the process was last seen running */
 	bool was_paused;	   /* TTL: since the last report */
 };

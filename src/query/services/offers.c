@@ -497,6 +497,10 @@ int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool i
 		o->all[i]->is_drained = o->all[i]->program.has_drained = false;
 		set_reason(o->all[i]->reason, "");
 	}
+	/* The program may have been replaced although another client has ended the drain. */
+	for (uint32_t i = 0; !is_drained && i < o->count; i++)
+		if (id == NULL || strcmp(o->all[i]->id, id) == 0)
+			kith_checks_hurry(o->checks, now, o->all[i]->id);
 	return kith_offers_maintain(o, now, id, is_drained, reason);
 }
 
