@@ -15,9 +15,9 @@ WEBD = Path(__file__).resolve().with_name("webd.py")
 # The status and the seconds until it listens. The broken release starts at once, which is the worst case.
 RELEASES = {"v1": (200, 4), "v2": (200, 4), "broken": (500, 0)}
 SYSTEMCTL = """#!/bin/sh -e
-test "$*" = "restart web"
-touch restart
-read -r line <restarted
+test "$2" = web
+touch "$1"
+read -r line <finished
 """
 
 
@@ -49,7 +49,7 @@ class Backend(Machine):
         self.link("srv/web/current", "v1")
         self.write("received", "")
         self.write("bin/systemctl", SYSTEMCTL)
-        os.mkfifo(self.root / "restarted")
+        os.mkfifo(self.root / "finished")
 
     def start(self):
         self.unit = self.spawn("web", "exec " + self.command())
@@ -62,13 +62,16 @@ class Backend(Machine):
         os.kill(int((self.root / "webd.pid").read_text()), signal.SIGKILL)
 
     async def serve_systemctl(self):
-        with open(self.root / "restarted", "r+b", buffering=0) as restarted:
+        with open(self.root / "finished", "r+b", buffering=0) as finished:
             while True:
-                if (self.root / "restart").exists():
-                    (self.root / "restart").unlink()
-                    await self.stop()
-                    self.start()
-                    restarted.write(b"\n")
+                for verb in "stop", "start", "restart":
+                    if (self.root / verb).exists():
+                        (self.root / verb).unlink()
+                        if verb != "start":
+                            await self.stop()
+                        if verb != "stop":
+                            self.start()
+                        finished.write(b"\n")
                 await asyncio.sleep(0.05)
 
     def release(self):
