@@ -364,15 +364,24 @@ static void dropped_packets(struct kith_condition *s)
 
 static void shared_names(struct kith_condition *s)
 {
-	const struct kith_member *m = NULL;
+	const struct kith_member *m = NULL, *holder;
 	const uint32_t count = kith_directory_displaced(s->app->host.directory, &m);
 	char id[2 * sizeof(struct kith_mid) + 1], hint[160];
 
 	if (count == 0)
 		return;
-	kith_hex_write(m->mid.b, sizeof(m->mid.b), id);
-	snprintf(hint, sizeof(hint),
-		 "rename or revoke the member that does not hold the name: kith why %s", id);
+	holder = kith_directory_member(s->app->host.directory, kith_bytes_of(m->name));
+	/* After a reinstallation, the former member holds the name until it is declared failed. */
+	if (holder != NULL && holder->status != KITH_STATUS_ALIVE) {
+		kith_hex_write(holder->mid.b, sizeof(holder->mid.b), id);
+		snprintf(hint, sizeof(hint),
+			 "if the host was reinstalled, this ends once its former member is failed: "
+			 "kith why %s", id);
+	} else {
+		kith_hex_write(m->mid.b, sizeof(m->mid.b), id);
+		snprintf(hint, sizeof(hint),
+			 "rename or revoke the member that does not hold the name: kith why %s", id);
+	}
 	if (count > 1)
 		kith_problem(s, KITH_PROBLEM(NAMES_SHARED, .hint = hint),
 			     "%u members have duplicate names, first: %s", count, m->name);

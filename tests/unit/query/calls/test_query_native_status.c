@@ -375,6 +375,12 @@ static void a_name_of_two_is_told(void **state)
 	w.node->view.changes++;
 	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'names_shared','member':null,'since':null,"
 					    "'message':'two members are called web-1',");
+	rpc_holds(ask("kith.status", "{}"), "'hint':'rename or revoke the member");
+	for (size_t i = 0; i < w.node->count; i++)
+		if (strcmp(w.node->members[i].name, "web-1") == 0)
+			w.node->members[i].status = KITH_STATUS_RESTARTING;
+	w.node->view.changes++;
+	rpc_holds(ask("kith.status", "{}"), "'hint':'if the host was reinstalled");
 }
 
 static void a_drain_is_not_forgotten(void **state)
