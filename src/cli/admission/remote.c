@@ -330,7 +330,8 @@ static void warn_of_other_anchors(struct admission *x)
 }
 
 /* A host whose signer is retired looks accepted for some seconds: peers sync with the host to
- * deliver the retirement, and its kithd waits for an heir before stopping. */
+ * deliver the retirement, and its kithd waits for an heir before stopping. The same holds
+ * if the heir has taken the signer over, and then narrowed its scope. */
 static enum kith_exit check_signer(struct admission *x)
 {
 	const struct kith_certificate cert = kith_admit_certificate(&x->file);
@@ -342,12 +343,14 @@ static enum kith_exit check_signer(struct admission *x)
 		return x->c->failure.exit;
 	if (x->host.len > 0 && !x->is_member)
 		warn_of_other_anchors(x);
-	if (!kith_reply_bool(kith_vouch_find(&x->reply, id), "retired", false))
+	if (kith_reply_bool(kith_vouch_find(&x->reply, id), "retired", false))
+		return kith_cli_fail(
+			x->c, KITH_EXIT_REFUSED, "retired",
+			"repeat this command with --reissue and a current authority file",
+			"no peer accepts %s, because its signer %s is retired", x->m->name, id);
+	if (memcmp(cert.issuer, x->chain.own.b, sizeof(cert.issuer)) != 0)
 		return KITH_EXIT_YES;
-	return kith_cli_fail(x->c, KITH_EXIT_REFUSED, "retired",
-			     "repeat this command with --reissue and a current authority file",
-			     "no peer accepts %s, because its signer %s is retired", x->m->name,
-			     id);
+	return kith_current_scope_check(x->c, x->authority, x->m);
 }
 
 static enum kith_exit warn_of_namesakes(struct admission *x)

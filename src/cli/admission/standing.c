@@ -16,7 +16,7 @@ struct poll {
 	int64_t deadline_ms;
 	unsigned asked;
 	unsigned accepting, rejecting; /* estimated from those that were asked */
-	bool doubts_key, has_synced, is_seed, has_rejecting_seed;
+	bool doubts_key, has_synced, is_seed, has_rejecting_seed, has_met_seed;
 };
 
 static bool is(struct kith_reply *r, struct kith_value map, const char *path, const char *word)
@@ -142,7 +142,9 @@ static void read_seeds(struct poll *p, struct kith_reply *r)
 			is(r, seed, "result", "closed") || is(r, seed, "result", "untrusted");
 		if (is(r, seed, "result", "self"))
 			p->is_seed = true;
-		else if (!is(r, seed, "result", "joined"))
+		else if (is(r, seed, "result", "joined"))
+			p->has_met_seed = true;
+		else
 			note(p, kith_reply_text(r, seed, "addr", "?"),
 			     kith_reply_text(r, seed, "message", "no answer yet"));
 	}
@@ -176,6 +178,7 @@ enum kith_exit kith_standing_read(struct kith_cli *c, enum kith_key_doubt doubt,
 	s->is_accepted = p.accepting > 0 && (!doubts_key || p.accepting >= p.rejecting);
 	s->is_rejected = !s->is_accepted && (p.rejecting > 0 || p.has_rejecting_seed);
 	/* The other seeds reject the first seed that has moved to a new authority. */
-	s->is_alone = s->is_ready && !has_live && !has_absent && (p.is_seed || !s->is_rejected);
+	s->is_alone = s->is_ready && !has_live && !has_absent &&
+		      (p.is_seed || (!s->is_rejected && !p.has_met_seed));
 	return got;
 }
