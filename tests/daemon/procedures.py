@@ -286,6 +286,41 @@ def replacing_the_authority():
     check("the delegate renews, and the heir revokes the ticket", c.job.process.wait(30) == 78)
 
 
+def longer_delegations():
+    web = found(Clock("all"), "web")
+    web.start()
+
+    def names():
+        return [a["names"] for a in web.ask("authority", "list")["authorities"]
+                if a["id"] == site and not a["retired"]]
+
+    site = web.ask("authority", "vouch", "site", "--name", "b*", "--days", "100", *ROOT)["id"]
+    shutil.copy("site.authority", "copy")
+    web.kith("authority", "vouch", "site", "--days", "300", *ROOT)
+    shutil.copy("copy", "site.authority")
+    narrow = ("authority", "vouch", "site", "--name", "b1*")
+    check("an outdated file does not hide that a delegation cannot be shortened",
+          web.ask(*narrow, "--days", "200", *ROOT)["error"]["code"] == "too_short")
+    web.kith("authority", "vouch", "new", "--vouches", "--days", "250", *ROOT)
+    web.kith("renew", "web", *NEW)
+    web.kith("authority", "retire", "--heir", "new.authority", *ROOT)
+    check("nor does a file from before the heir",
+          web.ask(*narrow, "--days", "200", *NEW)["error"]["code"] == "too_short")
+    web.kith(*narrow, *NEW)
+    check("an heir narrows a delegation that outlasts its own", names() == ["b1*"], names())
+
+
+def long_chain():
+    web = found(Clock("all"), "web")
+    said = [web.kith("authority", "vouch", name, "--vouches", "-a", parent + ".authority").stderr
+            for parent, name in zip(("prod", "a", "b", "c"), "abcd")]
+    check("two heirs need no warning", "in its chain" not in said[0] + said[1], said)
+    check("the third is no use for pools", "its pools can create no ticket" in said[2], said[2])
+    check("and the fourth cannot delegate", "can create no renewer" in said[3], said[3])
+    said = web.kith("ticket", "-a", "d.authority", code=6).stderr
+    check("the refusal names a cure without the retired keys", "LOSING THE AUTHORITY" in said, said)
+
+
 def left_behind():
     clock = Clock("all")
     web = found(clock, "web")
@@ -368,4 +403,5 @@ def days_left(host):
 
 
 run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, outdated_files, replacing_the_authority,
-    left_behind, second_retirement, isolated_member, expiry_and_loss, silent_ends)
+    longer_delegations, long_chain, left_behind, second_retirement, isolated_member,
+    expiry_and_loss, silent_ends)

@@ -301,6 +301,19 @@ def certificates():
     expect("a second live host of a name is reported", "kith admit one --ssh two", 0, "also called one")
 
 
+def narrowed_by_heir():
+    """For five seconds after its start, a host that the heir has expelled waits for another delegation."""
+    admit = "kith admit d --ssh two --no-events -t 3s -a before/far.authority"
+    on("two", f"systemctl stop kithd; cp -a {STATE}/. ~/saved; rm -rf /var/lib/kith/*")
+    on("admin", admit)
+    on("two", "systemctl stop kithd; systemctl start kithd; kith wait ready")
+    on("admin", "kith authority vouch far --name 'x*' --expel -a heir.authority --via two")
+    status, output = shells["admin"].run(admit)
+    check("a host that the heir has expelled is not called ready", status != 0, output.read_text())
+    on("two", f"{STOP}; flock {STATE}/lock rm -f kithd.pid; rm -rf /var/lib/kith/*; "
+              f"cp -a ~/saved/. {STATE}; systemctl start kithd; kith wait ready")
+
+
 def retired_file():
     admit, old = "kith admit c --ssh two --reissue", "-a before/prod.authority"
     reinstall("two")
@@ -321,6 +334,7 @@ def retired_file():
     expect("its snapshot protects it from an earlier copy", f"{admit} {old}", 6, "is retired")
     check("so it keeps its certificate", on("two", f"cat {STATE}/cluster.join") == before)
     expect("and the heir starts it", f"{admit} -a heir.authority", 0, "ready member")
+    narrowed_by_heir()
     listed = json.loads(on("two", "kith authority list --json"))["authorities"]
     heir = next(entry["key"] for entry in listed if entry["vouches"] and entry["by"])
     for host in HOSTS:

@@ -57,9 +57,11 @@ static enum kith_exit open_sources(struct kith_cli *c, const struct kith_authori
 
 enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
 				    const struct kith_authority_file *file,
-				    struct kith_vouching *former)
+				    struct kith_vouching *former, struct kith_delegation *rival)
 {
+	const struct kith_vouching_line *filed = &file->vouchings[file->vouching_count - 1];
 	struct kith_delegation newest;
+	struct kith_record_head h;
 	struct kith_impact *x;
 	struct kith_mid id;
 	const enum kith_exit got = open_sources(c, parent, &x);
@@ -67,9 +69,12 @@ enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_author
 	*former = kith_vouch_own_scope(file);
 	kith_authority_id(id.b, former->key);
 	if (got == KITH_EXIT_YES) {
-		newest = find_newest(x, &id);
-		take_line(&newest, &file->vouchings[file->vouching_count - 1]);
+		*rival = newest = find_newest(x, &id);
+		take_line(&newest, filed);
 		*former = newest.scope;
+		if (kith_record_read(filed->bytes, filed->len, &h) == 0 &&
+		    kith_same_id(&h.owner, &x->before.own))
+			*rival = newest;
 	}
 	kith_impact_close(x);
 	return got;

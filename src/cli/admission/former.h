@@ -4,13 +4,14 @@
 #define KITH_CLI_FORMER_H
 
 #include "cli/admission/limits.h"
-#include "cli/admission/signed.h"
+#include "cli/admission/chain.h"
 
 /* Sets *former to the newest scope of a delegate or pool: that in its file, in the parent's signing
- * log, or in a reachable kithd. */
+ * log, or in a reachable kithd. *rival is the newest of those that this parent has signed, which a
+ * new delegation must beat, or zeros. */
 enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
 				    const struct kith_authority_file *file,
-				    struct kith_vouching *former);
+				    struct kith_vouching *former, struct kith_delegation *rival);
 /* The same for the last renewer with this name, or else with this id; each may be NULL. *former
  * comes in with the new scope, and keeps the limits that no source records. */
 enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,

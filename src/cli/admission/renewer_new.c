@@ -61,7 +61,7 @@ enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, f->seed, scope->key, NULL);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, parent, scope, NULL, r->name, &path);
+		got = kith_vouch_sign(c, parent, scope, 0, r->name, &path);
 	if (got == KITH_EXIT_YES) {
 		r->widened = kith_limits_warn(c, "the renewer", kith_limits_of_scope(&former),
 					      kith_limits_of_scope(scope));

@@ -299,7 +299,7 @@ static enum kith_exit inherit(struct retirement *t)
 		e = kith_signed_find(&t->impact->log, &id);
 		warn_unlogged(t, &id, &scope);
 		got = kith_vouch_sign(
-			t->c, &t->heir_file, &scope, NULL,
+			t->c, &t->heir_file, &scope, 0,
 			e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL, &path);
 		if (got == KITH_EXIT_YES)
 			got = kith_vouch_tell(t->c, &path.vouchings[path.vouching_count - 1]);

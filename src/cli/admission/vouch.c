@@ -227,17 +227,16 @@ static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file 
 
 /* Of two words by one authority for one key that which lasts longer counts (core/trust/words.h). */
 enum kith_exit kith_vouch_check_end(struct kith_cli *c, const struct kith_authority_file *authority,
-				    const struct kith_vouching *v, const struct kith_vouching_line *former)
+				    struct kith_vouching *v, uint32_t former_until_s)
 {
 	char target[2 * 16 + 1], word[KITH_SHELL_WORD_MAX], hint[KITH_SHELL_WORD_MAX + 80];
-	struct kith_record_head h;
 	struct kith_mid id;
-	const enum kith_exit got = kith_admit_authority_id(c, authority, &id);
 
-	if (got != KITH_EXIT_YES || former == NULL ||
-	    kith_record_read(former->bytes, former->len, &h) != 0 ||
-	    v->until >= h.expires || memcmp(h.owner.b, id.b, sizeof(id.b)) != 0)
-		return got;
+	/* An heir takes over delegations that outlast its own, although no certificate can. */
+	if (v->until < former_until_s && v->until == kith_vouch_own_scope(authority).until)
+		v->until = former_until_s;
+	if (v->until >= former_until_s)
+		return KITH_EXIT_YES;
 	kith_authority_id(id.b, v->key);
 	kith_hex_write(id.b, sizeof(id.b), target);
 	snprintf(hint, sizeof(hint), "kith authority retire %s --authority %s", target,
@@ -294,10 +293,9 @@ enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KI
 }
 
 enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
-			       const struct kith_vouching *v, const struct kith_vouching_line *former,
+			       const struct kith_vouching *v, uint32_t former_s,
 			       const char *renewer, struct kith_idfile *f)
 {
-	struct kith_record_head h = {.seq = 0};
 	struct kith_identity key;
 	enum kith_exit got = kith_admit_unlock(c, authority, &key);
 
@@ -308,13 +306,13 @@ enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_f
 	got = kith_vouch_check_retired(c, key.pk);
 	if (got == KITH_EXIT_YES)
 		got = kith_current_scope_check_delegate(c, authority, v);
-	if (former != NULL && kith_record_read(former->bytes, former->len, &h) != 0)
-		memset(&h, 0, sizeof(h));
 	kith_wipe(&key, sizeof(key));
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (f->vouching_count == KITH_VOUCHINGS_MAX)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_deep", "use an authority closer to the root",
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_deep",
+				     "use an authority closer to the root; if those are retired, move to a "
+				     "new one:\nsee LOSING THE AUTHORITY in kith-admission(7)",
 				     "the delegation chain is already at its limit of %d",
 				     KITH_VOUCHINGS_MAX);
 	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
@@ -322,7 +320,7 @@ enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_f
 	f->cluster_key_count = authority->cluster_key_count;
 	memcpy(f->seeds, authority->seeds, sizeof(f->seeds));
 	f->seed_count = authority->seed_count;
-	return sign(c, authority, v, h.seq, renewer, &f->vouchings[f->vouching_count++]);
+	return sign(c, authority, v, former_s, renewer, &f->vouchings[f->vouching_count++]);
 }
 
 /* --- judging --------------------------------------------------------------------------------- */

@@ -33,14 +33,15 @@ bool kith_vouch_is_retired(const struct kith_cli *c, const struct kith_mid *id);
 enum kith_exit kith_vouch_refuse_retired(struct kith_cli *c, const struct kith_mid *id);
 /* REFUSED: the kithd here, if there is one, knows that the authority with that key is retired. */
 enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN]);
-/* REFUSED: `former` (may be NULL) is this authority's delegation to the same key, and lasts longer. */
+/* Members ignore a delegation that ends before the last one to its key, here at former_until_s. Moves the
+ * end of *v there if only the signer's own end has cut it short, and otherwise fails with REFUSED. */
 enum kith_exit kith_vouch_check_end(struct kith_cli *c, const struct kith_authority_file *authority,
-				    const struct kith_vouching *v, const struct kith_vouching_line *former);
+				    struct kith_vouching *v, uint32_t former_until_s);
 /* Signs it, unless the signer is retired. `f` gets whom hosts are configured with, and the authority's own
- * path with this at its end. `former` (may be NULL) is what it said of that key before: this one counts as
- * the later, also within a second. `renewer` (may be NULL) names a renewer in the signing log. */
+ * path with this at its end. `former_s` is the date of its last delegation to that key, or 0: this one
+ * counts as the later, also within a second. `renewer` (may be NULL) names a renewer in the signing log. */
 enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
-			       const struct kith_vouching *v, const struct kith_vouching_line *former,
+			       const struct kith_vouching *v, uint32_t former_s,
 			       const char *renewer, struct kith_idfile *f);
 /* Signs a record of this authority, all but whose owner and signature are there. */
 enum kith_exit kith_vouch_sign_record(struct kith_cli *c, const struct kith_authority_file *authority,

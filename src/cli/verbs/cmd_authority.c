@@ -231,6 +231,21 @@ static bool is_listed(struct kith_impact *x, const struct kith_mid *id)
 	return x != NULL && kith_vouch_find(&x->known, text).tree != NULL;
 }
 
+/* An heir keeps its place in the chain, so each replacement of an authority uses up a delegation. */
+static void warn_of_depth(struct kith_cli *c, const struct kith_authority_file *f)
+{
+	const int left = KITH_VOUCHINGS_MAX - f->vouching_count;
+
+	if (left < 2)
+		fprintf(c->err,
+			"kith: warning: %s is delegation %d of at most %d in its chain, so %s\n"
+			"      Before you make it an heir, see REPLACING AN AUTHORITY in "
+			"kith-admission(7).\n",
+			f->path, f->vouching_count, KITH_VOUCHINGS_MAX,
+			left > 0 ? "its pools can create no ticket"
+				 : "it can create no renewer, ticket or heir");
+}
+
 static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 			    const struct kith_authority_file *authority)
 {
@@ -238,6 +253,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	struct kith_impact *impact = NULL;
 	struct kith_authority_lock lock;
 	char path[KITH_NAME_MAX + 16];
+	struct kith_delegation rival = {.signed_s = 0};
 	struct kith_vouching v, former;
 	kith_limit_set widened = 0;
 	struct kith_idfile given;
@@ -261,16 +277,16 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		got = judge_file(c, path, &f, v.key, authority);
 	snprintf(f.path, sizeof(f.path), "%s", path);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_check_end(c, authority, &v, last_of(&f));
-	if (got == KITH_EXIT_YES)
 		got = is_new ? kith_former_warn_new(c, authority, &v)
-			     : kith_former_delegate(c, authority, &f, &former);
+			     : kith_former_delegate(c, authority, &f, &former, &rival);
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_check_end(c, authority, &v, rival.scope.until);
 	if (got == KITH_EXIT_YES && !is_new) {
 		kith_former_keep(c, a, path, &former, &v);
 		got = check_hosts(c, a, authority, &f, &v, &impact);
 	}
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, authority, &v, last_of(&f), NULL, &given);
+		got = kith_vouch_sign(c, authority, &v, (uint32_t)rival.signed_s, NULL, &given);
 	if (got == KITH_EXIT_YES) {
 		endow(&f, &given);
 		if (is_new && !is_pool) /* a timer uses a pool's file */
@@ -282,6 +298,8 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES && !is_new)
 		widened = kith_limits_warn(c, path, kith_limits_of_scope(&former),
 					   kith_limits_of_scope(&v));
+	if (got == KITH_EXIT_YES && !is_pool && (v.flags & KITH_VOUCH_VOUCHES) != 0)
+		warn_of_depth(c, &f);
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES)
 		got = is_pool || is_listed(impact, &id)

@@ -191,7 +191,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, seed, v.key, NULL);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, &authority, &v, NULL, NULL, &f);
+		got = kith_vouch_sign(c, &authority, &v, 0, NULL, &f);
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
