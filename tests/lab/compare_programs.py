@@ -95,7 +95,16 @@ class Old(Kith):
     @classmethod
     def command(cls, host, seed):
         program, *arguments = Kith.command(host, seed)
-        return [os.environ["KITHD_OLD"] if host.index % cls.every == 0 else program, *arguments]
+        return [*(cls.program() if host.index % cls.every == 0 else [program]), *arguments]
+
+    @staticmethod
+    def program():
+        # With this build's library path, an installed kithd would load the new protocol code.
+        return "env", "-u", "LD_LIBRARY_PATH", os.environ["KITHD_OLD"]
+
+    @classmethod
+    def version(cls):
+        return f"{cls.name}: " + output(*cls.program(), "--version").splitlines()[0]
 
 
 class Mixed(Old):
