@@ -80,7 +80,12 @@ new_debian() {
 new_host() { cp -a "$work/${2-../base}" "$work/$1" && echo "$1" >"$work/$1/etc/hostname"; }
 prepare() { sh "$enter" "$work/$1" sh -exc "$2" </dev/null; }
 init_of() { pgrep -P "$(cat "$work/$1.pid")"; }
-is_up() { [ "$(cat "/proc/$(init_of "$1")/comm")" != sh ]; }
+
+# Until enter.sh has replaced itself, the host still has this machine's files, and `on` would change those.
+is_up() {
+	init=$(init_of "$1") && program=$(cat "/proc/$init/comm") && [ "$program" != sh ] &&
+		[ "$(stat -Lc %d:%i "/proc/$init/root")" = "$(stat -c %d:%i "$work/$1")" ]
+}
 
 new_network() { touch "$work/$1.net" && unshare --net="$work/$1.net" ip link set lo up; }
 ip_in() { # NETWORK COMMAND...
