@@ -505,6 +505,8 @@ const struct scenario_verb scenario_verbs[] = {
 	{"agree", "within TIME", NULL, scenario_run_agree, {{"within", SCN_TIME, false, NULL}}},
 	{"joined", "HOSTS within TIME", NULL, scenario_run_joined,
 	 {POS(SCN_HOSTS), {"within", SCN_TIME, false, NULL}}},
+	{"exited", "HOSTS within TIME", NULL, scenario_run_exited,
+	 {POS(SCN_HOSTS), {"within", SCN_TIME, false, NULL}}},
 	{"wait", "HOSTS STATUS [at HOSTS] [after TIME] within TIME [of mark]", NULL, scenario_run_wait,
 	 {POS(SCN_HOSTS), POS(SCN_STATUS), AT, {"after", SCN_TIME, true, NULL},
 	  {"within", SCN_TIME, false, NULL}, {"of", SCN_WORD, true, "mark"}}},

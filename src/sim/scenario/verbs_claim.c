@@ -49,6 +49,21 @@ void scenario_run_joined(struct scenario *s, const struct scenario_value *v)
 	cluster_wait(s->cluster, v[1].us, have_joined, (void *)(uintptr_t)v, "the hosts have joined");
 }
 
+static bool have_exited(struct cluster *c, void *arg)
+{
+	const struct scenario_value *v = arg;
+
+	for (uint32_t i = 0; i < v->host_count; i++)
+		if (c->nodes[v->hosts[i]].node != NULL)
+			return false;
+	return true;
+}
+
+void scenario_run_exited(struct scenario *s, const struct scenario_value *v)
+{
+	cluster_wait(s->cluster, v[1].us, have_exited, (void *)(uintptr_t)v, "the hosts have exited");
+}
+
 /* Who is asked when the line does not say: everybody running and in touch but those asked about. */
 static bool is_observer(scn *s, value *at, value *who, uint32_t h)
 {
