@@ -231,6 +231,28 @@ static bool is_listed(struct kith_impact *x, const struct kith_mid *id)
 	return x != NULL && kith_vouch_find(&x->known, text).tree != NULL;
 }
 
+/* The hosts of an unused ticket, and the next renewals, are not among those that check_hosts() finds. */
+static void warn_of_keys_below(struct kith_cli *c, const struct kith_impact *x, const struct kith_mid *id,
+			       const struct kith_vouching *v)
+{
+	char hex[KITH_ID_TEXT];
+
+	for (size_t i = 0; x != NULL && i < x->before.count; i++) {
+		const struct kith_delegation *d = &x->before.all[i];
+		const char *flag = (v->flags & KITH_VOUCH_VOUCHES) == 0 ? "--vouches"
+									: kith_vouch_excess(v, &d->scope);
+
+		if (flag == NULL || d->is_retired || !kith_same_id(&d->by, id))
+			continue;
+		kith_hex_write(d->id.b, sizeof(d->id.b), hex);
+		fprintf(c->err,
+			"kith: warning: the new scope falls short of the %s %s in %s\n"
+			"      Members refuse what that key signs beyond it, so replace the key.\n",
+			(d->scope.flags & KITH_VOUCH_POOL) == KITH_VOUCH_TICKET ? "ticket" : "delegation",
+			hex, flag);
+	}
+}
+
 /* An heir keeps its place in the chain, so each replacement of an authority uses up a delegation. */
 static void warn_of_depth(struct kith_cli *c, const struct kith_authority_file *f)
 {
@@ -301,6 +323,8 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES && !is_pool && (v.flags & KITH_VOUCH_VOUCHES) != 0)
 		warn_of_depth(c, &f);
 	kith_authority_id(id.b, v.key);
+	if (got == KITH_EXIT_YES)
+		warn_of_keys_below(c, impact, &id, &v);
 	if (got == KITH_EXIT_YES)
 		got = is_pool || is_listed(impact, &id)
 			      ? kith_vouch_tell(c, last_of(&f))
