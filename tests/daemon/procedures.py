@@ -310,6 +310,47 @@ def longer_delegations():
     check("an heir narrows a delegation that outlasts its own", names() == ["b1*"], names())
 
 
+def absent_during_an_expulsion():
+    clock = Clock("all")
+    web, revoked, outside = (Host(name, clock) for name in ("web", "b1", "c1"))
+    web.kith("init", "prod", "--name", "web", "--state", "web", "--seed", web.listen)
+    web.start()
+    web.kith("authority", "vouch", "site", "--name", "b*", "--name", "c*", *ROOT)
+    for host in revoked, outside:
+        host.install(web.kith("admit", host.name, *SITE).stdout)
+    revoked.start()
+    web.kith("authority", "vouch", "new", "--vouches", *ROOT)
+    web.kith("renew", "web", *NEW)
+    until(lambda: web.sees(revoked))
+    web.kith("authority", "retire", "--heir", "new.authority", *ROOT)
+    until(lambda: any(a["retired"] for a in revoked.ask("authority", "list")["authorities"]))
+    revoked.stop(signal.SIGTERM)
+    web.kith("revoke", "b1", *NEW)
+    revoked.launch()
+    check("a delegate's host learns that the heir has revoked it", revoked.process.wait(30) == 78)
+    web.kith("authority", "vouch", "site", "--name", "b*", "--expel", *NEW)
+    outside.start()
+    check("a host outside the heir's scope is refused as such",
+          until(lambda: "outside_scope" in web.problems()))
+    check("and is not ready", not outside.ask("status")["sync"]["ready"])
+
+
+def keys_below_a_narrower_scope():
+    web = found(Clock("all"), "web")
+    web.start()
+    pool = ("authority", "pool", "app", "--name", "app*", *ROOT)
+    web.kith(*pool, "--service", "db*")
+    ticket = web.ask("ticket", "-a", "app.pool")["ticket"]
+    check("an extension keeps a pool's ticket", ticket not in web.kith(*pool).stderr)
+    said = web.kith(*pool, "--service", "db").stderr
+    check("a narrower scope names it", f"the ticket {ticket} in --service" in said, said)
+    web.kith("authority", "vouch", "site", "--vouches", *ROOT)
+    made = web.ask("authority", "renewer", "web", *SITE)
+    web.kith("renew", "--install", "-", "-a", web.renewer, stdin=made["renewer_file"])
+    said = web.kith("authority", "vouch", "site", *ROOT).stderr
+    check("as the loss of --vouches names a renewer", f"{made['id']} in --vouches" in said, said)
+
+
 def long_chain():
     web = found(Clock("all"), "web")
     said = [web.kith("authority", "vouch", name, "--vouches", "-a", parent + ".authority").stderr
@@ -404,4 +445,4 @@ def days_left(host):
 
 run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, outdated_files, replacing_the_authority,
     longer_delegations, long_chain, left_behind, second_retirement, isolated_member,
-    expiry_and_loss, silent_ends)
+    absent_during_an_expulsion, keys_below_a_narrower_scope, expiry_and_loss, silent_ends)

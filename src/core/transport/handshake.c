@@ -33,7 +33,6 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 	const struct kith_bytes certificate = n->stream_hooks->credential(n, credential);
 	const struct kith_peer *known;
 	struct kith_certificate came;
-	struct kith_cause cause;
 	struct kith_mid mid;
 	int r;
 
@@ -49,8 +48,7 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 	/* Whoever is expelled may come to hear that: its key is proven all the same. */
 	if (r == KITH_EREVOKED && s->purpose == KITH_STREAM_FOR_PEER && !is_self_mid(n, &mid)) {
 		KITH_DROP(n, record_revoked);
-		if (kith_trust_stands(n, &came, &cause) != 0)
-			s->cause = cause.what;
+		s->cause_count = kith_trust_causes(n, &came, s->causes);
 		memcpy(identity, came.identity, KITH_KEY_LEN);
 		s->peer = mid;
 		s->is_revoked = true;

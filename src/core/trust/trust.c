@@ -390,28 +390,52 @@ static int judge_path(const struct kith_node *n, const struct kith_trusted *issu
 	return 0;
 }
 
-int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c, struct kith_cause *cause)
+static struct against revocations_of(const struct kith_node *n, const struct kith_certificate *c)
 {
-	struct kith_cause last = {.retired = 0}, each;
 	struct against a = {.count = 0};
 	struct kith_mid mid;
-	int verdict = KITH_ECERT;
-	uint32_t i;
 
 	if (n->words->count > n->words->vouchings) {
 		kith_mid_make(&mid, c->identity);
 		a.words = kith_words_against(n, &mid, &a.count);
 	}
+	return a;
+}
+
+int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c, struct kith_cause *cause)
+{
+	const struct against a = revocations_of(n, c);
+	struct kith_cause last = {.retired = 0}, each;
+	int verdict = KITH_ECERT, of_path;
+	uint32_t i;
+
 	for (i = 0; i < n->trust->count && verdict != 0; i++) {
 		if (!is_same(n->trust->table[i].is.id, c->issuer))
 			continue;
-		verdict = judge_path(n, &n->trust->table[i], c, &a, &each);
-		if (verdict == KITH_EREVOKED && each.retired >= last.retired)
+		of_path = judge_path(n, &n->trust->table[i], c, &a, &each);
+		if (of_path == KITH_EREVOKED && each.retired >= last.retired)
 			last = each;
+		/* The heir's narrower scope is the reason, not the retirement of the path before it. */
+		if (verdict != KITH_ESCOPE || of_path != KITH_EREVOKED || !each.has_heir)
+			verdict = of_path;
 	}
 	if (cause != NULL)
 		*cause = last;
 	return verdict;
+}
+
+uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certificate *c,
+			  struct kith_mid targets[KITH_CAUSES_MAX])
+{
+	const struct against a = revocations_of(n, c);
+	struct kith_cause cause;
+	uint8_t count = 0;
+
+	for (uint32_t i = 0; i < n->trust->count && count < KITH_CAUSES_MAX; i++)
+		if (is_same(n->trust->table[i].is.id, c->issuer) &&
+		    judge_path(n, &n->trust->table[i], c, &a, &cause) == KITH_EREVOKED)
+			targets[count++] = cause.what;
+	return count;
 }
 
 int kith_trust_judge(struct kith_node *n, struct kith_bytes certificate,

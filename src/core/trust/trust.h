@@ -13,6 +13,7 @@
 #ifndef KITH_CORE_TRUST_H
 #define KITH_CORE_TRUST_H
 
+#include "core/runtime/limits.h"
 #include "core/trust/fact.h"
 #include "seal/stream.h"
 #include <stdbool.h>
@@ -82,6 +83,10 @@ const uint8_t *kith_trust_issuer(const struct kith_node *n, const struct kith_ce
  * KITH_ECERT. *cause (may be NULL): the last that was said against it, or against its authority. */
 KITH_MUST_USE int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c,
 				    struct kith_cause *cause);
+/* Lists the member or authority whose revocation voids each path of the certificate, and returns their
+ * number. The member needs them all to stop: a retirement alone leaves it the path through the heir. */
+uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certificate *c,
+			  struct kith_mid targets[KITH_CAUSES_MAX]);
 /* Whether its time is over, with an hour for the clocks. */
 bool kith_trust_is_over(const struct kith_node *n, const struct kith_certificate *c);
 /* Whether a host admitted itself with it, by a ticket. */

@@ -218,7 +218,7 @@ struct kith_authority_record *kith_words_add(struct kith_node *n, const struct k
 }
 
 /* The first so many are those by which the authorities of the table count, in its order; then come all. */
-bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *against,
+bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *against, size_t count,
 		     struct kith_bytes *record)
 {
 	const uint32_t vouched = n->trust->count;
@@ -233,9 +233,12 @@ bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_m
 		return true;
 	}
 	w = &n->words->table[at - vouched];
-	if (against == NULL || (w->key.kind == KITH_RECORD_REVOKE &&
-				memcmp(w->key.target.b, against->b, sizeof(against->b)) == 0))
+	if (against == NULL)
 		*record = w->record->raw;
+	for (size_t i = 0; against != NULL && i < count; i++)
+		if (w->key.kind == KITH_RECORD_REVOKE &&
+		    memcmp(w->key.target.b, against[i].b, sizeof(against[i].b)) == 0)
+			*record = w->record->raw;
 	return true;
 }
 
