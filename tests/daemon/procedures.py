@@ -319,20 +319,20 @@ def absent_during_an_expulsion():
     for host in revoked, outside:
         host.install(web.kith("admit", host.name, *SITE).stdout)
     revoked.start()
+    outside.start()
     web.kith("authority", "vouch", "new", "--vouches", *ROOT)
     web.kith("renew", "web", *NEW)
-    until(lambda: web.sees(revoked))
+    until(lambda: web.sees(revoked) and web.sees(outside))
     web.kith("authority", "retire", "--heir", "new.authority", *ROOT)
-    until(lambda: any(a["retired"] for a in revoked.ask("authority", "list")["authorities"]))
-    revoked.stop(signal.SIGTERM)
+    for host in revoked, outside:
+        until(lambda: any(a["retired"] for a in host.ask("authority", "list")["authorities"]))
+        host.stop(signal.SIGTERM)
     web.kith("revoke", "b1", *NEW)
     revoked.launch()
     check("a delegate's host learns that the heir has revoked it", revoked.process.wait(30) == 78)
     web.kith("authority", "vouch", "site", "--name", "b*", "--expel", *NEW)
-    outside.start()
-    check("a host outside the heir's scope is refused as such",
-          until(lambda: "outside_scope" in web.problems()))
-    check("and is not ready", not outside.ask("status")["sync"]["ready"])
+    outside.launch()
+    check("or that it is outside the heir's scope", outside.process.wait(30) == 78)
 
 
 def keys_below_a_narrower_scope():

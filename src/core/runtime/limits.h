@@ -29,7 +29,7 @@ enum {
 	 * for all before the one that it follows is retired. */
 	KITH_TRUSTED_PATHS = 2 * KITH_TRUSTED_MAX + KITH_TRUSTED_BRANCH,
 	KITH_TRUSTED_DEPTH = KITH_VOUCHINGS_MAX,
-	/* Paths whose revocations an expelled member receives. Each change of the authority adds one. */
+	/* Paths whose causes an expelled member receives. Each change of the authority adds one. */
 	KITH_CAUSES_MAX = 8,
 	/* Records of services that a member may have at once, each a service or a part of one, and those
 	 * that it had before and that are kept as deleted, so that an older word of them counts for

@@ -384,8 +384,10 @@ static int judge_path(const struct kith_node *n, const struct kith_trusted *issu
 						     .by = a->words[i].key.by};
 			return KITH_EREVOKED;
 		}
-		if (!t->is.is_configured && kith_scope_judge(&t->is.scope, c) != KITH_SCOPE_NONE)
+		if (!t->is.is_configured && kith_scope_judge(&t->is.scope, c) != KITH_SCOPE_NONE) {
+			memcpy(cause->what.b, t->is.id, sizeof(cause->what.b));
 			return KITH_ESCOPE;
+		}
 	}
 	return 0;
 }
@@ -406,18 +408,15 @@ int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *
 {
 	const struct against a = revocations_of(n, c);
 	struct kith_cause last = {.retired = 0}, each;
-	int verdict = KITH_ECERT, of_path;
+	int verdict = KITH_ECERT;
 	uint32_t i;
 
 	for (i = 0; i < n->trust->count && verdict != 0; i++) {
 		if (!is_same(n->trust->table[i].is.id, c->issuer))
 			continue;
-		of_path = judge_path(n, &n->trust->table[i], c, &a, &each);
-		if (of_path == KITH_EREVOKED && each.retired >= last.retired)
+		verdict = judge_path(n, &n->trust->table[i], c, &a, &each);
+		if (verdict == KITH_EREVOKED && each.retired >= last.retired)
 			last = each;
-		/* The heir's narrower scope is the reason, not the retirement of the path before it. */
-		if (verdict != KITH_ESCOPE || of_path != KITH_EREVOKED || !each.has_heir)
-			verdict = of_path;
 	}
 	if (cause != NULL)
 		*cause = last;
@@ -433,7 +432,7 @@ uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certifica
 
 	for (uint32_t i = 0; i < n->trust->count && count < KITH_CAUSES_MAX; i++)
 		if (is_same(n->trust->table[i].is.id, c->issuer) &&
-		    judge_path(n, &n->trust->table[i], c, &a, &cause) == KITH_EREVOKED)
+		    judge_path(n, &n->trust->table[i], c, &a, &cause) != 0)
 			targets[count++] = cause.what;
 	return count;
 }

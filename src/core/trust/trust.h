@@ -83,8 +83,8 @@ const uint8_t *kith_trust_issuer(const struct kith_node *n, const struct kith_ce
  * KITH_ECERT. *cause (may be NULL): the last that was said against it, or against its authority. */
 KITH_MUST_USE int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c,
 				    struct kith_cause *cause);
-/* Lists the member or authority whose revocation voids each path of the certificate, and returns their
- * number. The member needs them all to stop: a retirement alone leaves it the path through the heir. */
+/* Lists the member or authority whose revocation or scope voids each path of the certificate, and returns
+ * their number. The member needs all to stop: a retirement alone leaves it the path through the heir. */
 uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certificate *c,
 			  struct kith_mid targets[KITH_CAUSES_MAX]);
 /* Whether its time is over, with an hour for the clocks. */

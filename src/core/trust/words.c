@@ -218,6 +218,14 @@ struct kith_authority_record *kith_words_add(struct kith_node *n, const struct k
 }
 
 /* The first so many are those by which the authorities of the table count, in its order; then come all. */
+static bool is_wanted(const uint8_t id[16], const struct kith_mid *targets, size_t count)
+{
+	for (size_t i = 0; targets != NULL && i < count; i++)
+		if (memcmp(id, targets[i].b, sizeof(targets[i].b)) == 0)
+			return true;
+	return targets == NULL;
+}
+
 bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *against, size_t count,
 		     struct kith_bytes *record)
 {
@@ -228,17 +236,14 @@ bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_m
 	if (at >= vouched + n->words->count)
 		return false;
 	if (at < vouched) {
-		if (against == NULL)
+		if (is_wanted(n->trust->table[at].is.id, against, count))
 			*record = n->trust->table[at].is.vouching;
 		return true;
 	}
 	w = &n->words->table[at - vouched];
-	if (against == NULL)
+	if (against == NULL ||
+	    (w->key.kind == KITH_RECORD_REVOKE && is_wanted(w->key.target.b, against, count)))
 		*record = w->record->raw;
-	for (size_t i = 0; against != NULL && i < count; i++)
-		if (w->key.kind == KITH_RECORD_REVOKE &&
-		    memcmp(w->key.target.b, against[i].b, sizeof(against[i].b)) == 0)
-			*record = w->record->raw;
 	return true;
 }
 

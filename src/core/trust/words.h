@@ -71,7 +71,7 @@ struct kith_authority_record *kith_words_add(struct kith_node *n, const struct k
 const struct kith_authority_record *
 kith_words_against(const struct kith_node *n, const struct kith_mid *target, uint32_t *count);
 /* Number `at` of what a synchronisation tells, in an order in which it can be believed; no bytes where
- * nothing is to be told: unless `against` is NULL that is all but the revocations of those `count`
+ * nothing is to be told: unless `against` is NULL that is all but the records about those `count`
  * targets. False: there are no more. */
 bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *against, size_t count,
 		     struct kith_bytes *record);
