@@ -430,6 +430,9 @@ uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certifica
 	struct kith_cause cause;
 	uint8_t count = 0;
 
+	/* The latest retirement comes first, so that a delegate's many paths cannot displace it. */
+	if (kith_trust_stands(n, c, &cause) == KITH_EREVOKED)
+		targets[count++] = cause.what;
 	for (uint32_t i = 0; i < n->trust->count && count < KITH_CAUSES_MAX; i++)
 		if (is_same(n->trust->table[i].is.id, c->issuer) &&
 		    judge_path(n, &n->trust->table[i], c, &a, &cause) != 0)

@@ -217,7 +217,6 @@ struct kith_authority_record *kith_words_add(struct kith_node *n, const struct k
 	return w;
 }
 
-/* The first so many are those by which the authorities of the table count, in its order; then come all. */
 static bool is_wanted(const uint8_t id[16], const struct kith_mid *targets, size_t count)
 {
 	for (size_t i = 0; targets != NULL && i < count; i++)
@@ -226,6 +225,7 @@ static bool is_wanted(const uint8_t id[16], const struct kith_mid *targets, size
 	return targets == NULL;
 }
 
+/* The first so many are those by which the authorities of the table count, in its order; then come all. */
 bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *against, size_t count,
 		     struct kith_bytes *record)
 {
