@@ -146,6 +146,19 @@ static void a_member_signs_no_certificate(void **state)
 	assert_null(person_peer(&f, &outsider));
 }
 
+/* An expelled member may connect to receive the records against it. */
+static void a_forged_certificate_gets_no_revocation(void **state)
+{
+	struct office root;
+
+	(void)state;
+	root_of(&f, &root);
+	assert_int_equal(expel(&f, &root, &outsider), 0);
+	assert_true(connects(&outsider, 2));
+	outsider.cert[outsider.cert_len - 1] ^= 1;
+	assert_false(connects(&outsider, 4));
+}
+
 static void a_member_signs_no_revocation(void **state)
 {
 	uint8_t record[KITH_REVOCATION_SIZE];
@@ -212,6 +225,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_replay_lists_an_unknown_member_until_probes_fail,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_member_signs_no_certificate, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_forged_certificate_gets_no_revocation, set_up,
+						tear_down),
 		cmocka_unit_test_setup_teardown(a_member_signs_no_revocation, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_record_needs_its_owners_key, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_copied_certificate_opens_no_stream, set_up,
