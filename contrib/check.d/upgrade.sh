@@ -23,7 +23,7 @@ for release in bddccc9a 10ec76e9 6c15f197 30756b4 d834cd7; do
 	export OLD_KITH="$old/kith" OLD_KITHD="$old/kithd" KITHD_OLD="$old/kithd"
 	python3 -B "$lab/long_upgrade.py" || status=1
 	python3 -B "$top_srcdir/tests/daemon/long_renewal.py" || status=1
-	top_srcdir=$old sh "$old/tests/daemon/client.sh" || status=1
+	CXX=${CXX:-c++} top_srcdir=$old sh "$old/tests/daemon/client.sh" || status=1
 	MODEL_OLD_KITHD=1 KITHD=$old/kithd sh "$top_srcdir/tests/daemon/views.sh" || status=1
 	[ $release != bddccc9a ] || python3 -B "$top_srcdir/tests/daemon/rotation.py" older_member || status=1
 	[ $release != bddccc9a ] || continue # 1.2.0 has pools
