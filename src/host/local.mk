@@ -39,5 +39,6 @@ libkith_host_la_SOURCES = \
 	%D%/turn.h \
 	%D%/udp.c \
 	%D%/udp.h
+libkith_host_la_LIBADD = $(PTHREAD_LIBS)
 
 EXTRA_DIST += %D%/README.md
