@@ -399,6 +399,78 @@ static void a_pool_reaches_only_its_own_hosts(void **state)
 	cluster_free(&c);
 }
 
+/* `by` replaces its delegation to `whom` with one for these names and flags. */
+static void restate(struct cluster *c, uint32_t by, uint32_t whom, const char *names, uint8_t flags)
+{
+	const struct cluster_authority *a = &c->authorities[whom];
+	uint8_t bytes[KITH_VOUCHING_MAX];
+	size_t len = sizeof(bytes);
+	struct kith_vouching v;
+
+	assert_int_equal(kith_vouching_read(a->vouching, a->vouching_len, &v, NULL), 0);
+	snprintf(v.name, sizeof(v.name), "%s", names);
+	v.flags = flags;
+	assert_int_equal(kith_vouching_sign(&v, process_wall_clock(&c->nodes[0]),
+					    c->authorities[by].seed, c->cluster_name, bytes, &len),
+			 0);
+	assert_int_equal(kith_node_vouch(cluster_node(c, 0), cluster_clock(c, 0),
+					 (struct kith_bytes){bytes, len}),
+			 0);
+	process_tick(&c->nodes[0]);
+}
+
+enum { ABSENT = 2 };
+
+static bool has_exited(struct cluster *c, void *arg)
+{
+	(void)arg;
+	return c->nodes[ABSENT].node == NULL;
+}
+
+static void exits_on_its_return(struct cluster *c)
+{
+	cluster_wait_status(c, 1, ABSENT, CLUSTER_UNKNOWN, 90 * S);
+	cluster_reconnect(c, ABSENT);
+	cluster_wait(c, 90 * S, has_exited, NULL, "the expelled host has exited");
+	cluster_free(&c);
+}
+
+static void a_narrower_scope_hides_no_revocation(void **state)
+{
+	struct cluster *c = story_new(3, 5740);
+	const uint32_t site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+
+	(void)state;
+	cluster_admit(c, ABSENT, site);
+	cluster_join_all(c);
+	cluster_cut_off(c, ABSENT);
+	assert_int_equal(cluster_revoke_by(c, 0, ABSENT, CLUSTER_ROOT), 0);
+	restate(c, CLUSTER_ROOT, site, "b*", KITH_VOUCH_REVOKES);
+	exits_on_its_return(c);
+}
+
+/* The members then know only the retired path to the host's ticket. */
+static void a_host_learns_that_the_heir_removed_its_path(void **state)
+{
+	struct cluster *c = story_new(3, 5750);
+	const uint32_t heir = cluster_authority_add(c, "heir", "*", CLUSTER_ROOT);
+	const uint32_t site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+
+	(void)state;
+	cluster_admit(c, 0, heir);
+	cluster_admit(c, 1, heir);
+	cluster_admit(c, ABSENT, cluster_delegate(c, "ticket", "n*", site, KITH_VOUCH_TICKET));
+	cluster_join_all(c);
+	assert_int_equal(cluster_vouch(c, 0, site, heir), 0);
+	assert_int_equal(cluster_retire(c, 0, CLUSTER_ROOT, CLUSTER_ROOT, heir), 0);
+	cluster_run(c, 70 * S); /* the wait for an heir's records ends */
+	cluster_wait_all_see_all(c, 20 * S);
+	cluster_cut_off(c, ABSENT);
+	c->nodes[ABSENT].is_revoked = true;
+	restate(c, heir, site, "n*", KITH_VOUCH_REVOKES);
+	exits_on_its_return(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -410,6 +482,8 @@ int main(void)
 		cmocka_unit_test(a_ticket_stays_one_if_a_delegate_adopts_its_key),
 		cmocka_unit_test(a_renewer_only_signs_certificates),
 		cmocka_unit_test(a_pool_reaches_only_its_own_hosts),
+		cmocka_unit_test(a_narrower_scope_hides_no_revocation),
+		cmocka_unit_test(a_host_learns_that_the_heir_removed_its_path),
 	};
 
 	return story_run(tests);

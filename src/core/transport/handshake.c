@@ -47,12 +47,14 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 		return KITH_SEED_CLOSED;
 	/* Whoever is expelled may come to hear that: its key is proven all the same. */
 	if (r == KITH_EREVOKED && s->purpose == KITH_STREAM_FOR_PEER && !is_self_mid(n, &mid)) {
-		KITH_DROP(n, record_revoked);
 		/* The verdict needed no signature, but a forged certificate must get no record. */
 		KITH_COUNT(n, signatures_checked);
 		if (kith_cert_verify(certificate.p, certificate.len, kith_trust_issuer(n, &came),
-				     &n->cid) != 0)
+				     &n->cid) != 0) {
+			kith_trust_drop(n, KITH_ECERT, &s->addr);
 			return KITH_SEED_UNTRUSTED;
+		}
+		KITH_DROP(n, record_revoked);
 		s->cause_count = kith_trust_causes(n, &came, s->causes);
 		memcpy(identity, came.identity, KITH_KEY_LEN);
 		s->peer = mid;

@@ -115,7 +115,7 @@ static void judge_retirement(struct kith_node *n, struct kith_trusted *t)
 			memset(t->is.heir, 0, sizeof(t->is.heir));
 		t->is.is_retired = true;
 		retired = kith_us_min(retired, w[i].heard);
-		t->cause = (struct kith_cause){.what = id, .by = w[i].key.by, .retired = retired};
+		t->cause = (struct kith_cause){.by = w[i].key.by, .retired = retired};
 	}
 	t->cause.has_heir = !is_same(t->is.heir, nobody);
 }
@@ -365,11 +365,12 @@ struct against {
 	uint32_t count;
 };
 
-/* The verdict of one path, from the issuer up. */
+/* The verdict of one path, from the issuer up. A revocation outranks a narrow scope. */
 static int judge_path(const struct kith_node *n, const struct kith_trusted *issuer,
 		      const struct kith_certificate *c, const struct against *a, struct kith_cause *cause)
 {
 	const struct kith_trusted *t;
+	int verdict = 0;
 	uint32_t i;
 
 	if (issuer->is.is_retired) {
@@ -380,16 +381,13 @@ static int judge_path(const struct kith_node *n, const struct kith_trusted *issu
 		for (i = 0; i < a->count; i++) {
 			if (!may_revoke(t) || !is_same(a->words[i].key.by.b, t->is.id))
 				continue;
-			*cause = (struct kith_cause){.what = a->words[i].key.target,
-						     .by = a->words[i].key.by};
+			*cause = (struct kith_cause){.by = a->words[i].key.by};
 			return KITH_EREVOKED;
 		}
-		if (!t->is.is_configured && kith_scope_judge(&t->is.scope, c) != KITH_SCOPE_NONE) {
-			memcpy(cause->what.b, t->is.id, sizeof(cause->what.b));
-			return KITH_ESCOPE;
-		}
+		if (!t->is.is_configured && kith_scope_judge(&t->is.scope, c) != KITH_SCOPE_NONE)
+			verdict = KITH_ESCOPE;
 	}
-	return 0;
+	return verdict;
 }
 
 static struct against revocations_of(const struct kith_node *n, const struct kith_certificate *c)
@@ -408,15 +406,17 @@ int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *
 {
 	const struct against a = revocations_of(n, c);
 	struct kith_cause last = {.retired = 0}, each;
-	int verdict = KITH_ECERT;
+	int verdict = KITH_ECERT, r;
 	uint32_t i;
 
 	for (i = 0; i < n->trust->count && verdict != 0; i++) {
 		if (!is_same(n->trust->table[i].is.id, c->issuer))
 			continue;
-		verdict = judge_path(n, &n->trust->table[i], c, &a, &each);
-		if (verdict == KITH_EREVOKED && each.retired >= last.retired)
+		r = judge_path(n, &n->trust->table[i], c, &a, &each);
+		if (r == KITH_EREVOKED && each.retired >= last.retired)
 			last = each;
+		if (r != KITH_ESCOPE || verdict != KITH_EREVOKED)
+			verdict = r;
 	}
 	if (cause != NULL)
 		*cause = last;
@@ -426,17 +426,23 @@ int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *
 uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certificate *c,
 			  struct kith_mid targets[KITH_CAUSES_MAX])
 {
-	const struct against a = revocations_of(n, c);
-	struct kith_cause cause;
-	uint8_t count = 0;
+	uint8_t count = 1;
 
-	/* The latest retirement comes first, so that a delegate's many paths cannot displace it. */
-	if (kith_trust_stands(n, c, &cause) == KITH_EREVOKED)
-		targets[count++] = cause.what;
-	for (uint32_t i = 0; i < n->trust->count && count < KITH_CAUSES_MAX; i++)
-		if (is_same(n->trust->table[i].is.id, c->issuer) &&
-		    judge_path(n, &n->trust->table[i], c, &a, &cause) != 0)
-			targets[count++] = cause.what;
+	kith_mid_make(&targets[0], c->identity);
+	for (uint32_t i = 0; i < n->trust->count; i++) {
+		const struct kith_trusted *t = &n->trust->table[i];
+
+		if (!is_same(t->is.id, c->issuer))
+			continue;
+		for (; t != NULL && count < KITH_CAUSES_MAX; t = kith_trust_parent(n, t)) {
+			uint8_t k = 0;
+
+			while (k < count && !is_same(targets[k].b, t->is.id))
+				k++;
+			if (k == count)
+				memcpy(targets[count++].b, t->is.id, sizeof(t->is.id));
+		}
+	}
 	return count;
 }
 

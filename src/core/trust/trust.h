@@ -22,7 +22,7 @@ struct kith_authority_record;
 
 /* Why something does not count any more: what a word names, and whose word it is. */
 struct kith_cause {
-	struct kith_mid what, by;
+	struct kith_mid by;
 	bool has_heir;  /* of an authority: it is still vouching for one */
 	kith_us retired; /* and since when it is known that it is retired */
 };
@@ -83,8 +83,8 @@ const uint8_t *kith_trust_issuer(const struct kith_node *n, const struct kith_ce
  * KITH_ECERT. *cause (may be NULL): the last that was said against it, or against its authority. */
 KITH_MUST_USE int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c,
 				    struct kith_cause *cause);
-/* Lists the member or authority whose revocation or scope voids each path of the certificate, and returns
- * their number. The member needs all to stop: a retirement alone leaves it the path through the heir. */
+/* Lists the member and the keys on its paths, and returns their number. An expelled member needs the records
+ * about all of them to stop, because it may still hold a path that the others have dropped. */
 uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certificate *c,
 			  struct kith_mid targets[KITH_CAUSES_MAX]);
 /* Whether its time is over, with an hour for the clocks. */
