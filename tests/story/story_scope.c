@@ -435,17 +435,44 @@ static void exits_on_its_return(struct cluster *c)
 	cluster_free(&c);
 }
 
-static void a_narrower_scope_hides_no_revocation(void **state)
+static void a_host_learns_that_it_is_outside_the_scope(void **state)
 {
-	struct cluster *c = story_new(3, 5740);
+	(void)state;
+	for (int is_revoked = 0; is_revoked <= 1; is_revoked++) {
+		struct cluster *c = story_new(3, 5740);
+		const uint32_t site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+
+		cluster_admit(c, ABSENT, site);
+		cluster_join_all(c);
+		cluster_cut_off(c, ABSENT);
+		c->nodes[ABSENT].is_revoked = true;
+		if (is_revoked)
+			assert_int_equal(cluster_revoke_by(c, 0, ABSENT, CLUSTER_ROOT), 0);
+		restate(c, CLUSTER_ROOT, site, "b*", KITH_VOUCH_REVOKES);
+		exits_on_its_return(c);
+	}
+}
+
+static void the_paths_of_other_delegates_hide_no_retirement(void **state)
+{
+	struct cluster *c = story_new(3, 5760);
 	const uint32_t site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+	const uint32_t ticket = cluster_delegate(c, "ticket", "n*", site, KITH_VOUCH_TICKET);
 
 	(void)state;
-	cluster_admit(c, ABSENT, site);
+	cluster_admit(c, ABSENT, ticket);
 	cluster_join_all(c);
 	cluster_cut_off(c, ABSENT);
-	assert_int_equal(cluster_revoke_by(c, 0, ABSENT, CLUSTER_ROOT), 0);
-	restate(c, CLUSTER_ROOT, site, "b*", KITH_VOUCH_REVOKES);
+	for (int i = 0; i < 20; i++) {
+		char name[8];
+		uint32_t rogue;
+
+		snprintf(name, sizeof(name), "r%d", i);
+		rogue = cluster_authority_add(c, name, "x*", CLUSTER_ROOT);
+		assert_int_equal(cluster_vouch(c, 0, rogue, CLUSTER_ROOT), 0);
+		annex(c, rogue, ticket);
+	}
+	assert_int_equal(cluster_retire(c, 0, site, CLUSTER_ROOT, CLUSTER_ANY), 0);
 	exits_on_its_return(c);
 }
 
@@ -482,7 +509,8 @@ int main(void)
 		cmocka_unit_test(a_ticket_stays_one_if_a_delegate_adopts_its_key),
 		cmocka_unit_test(a_renewer_only_signs_certificates),
 		cmocka_unit_test(a_pool_reaches_only_its_own_hosts),
-		cmocka_unit_test(a_narrower_scope_hides_no_revocation),
+		cmocka_unit_test(a_host_learns_that_it_is_outside_the_scope),
+		cmocka_unit_test(the_paths_of_other_delegates_hide_no_retirement),
 		cmocka_unit_test(a_host_learns_that_the_heir_removed_its_path),
 	};
 

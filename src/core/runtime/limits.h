@@ -29,8 +29,6 @@ enum {
 	 * for all before the one that it follows is retired. */
 	KITH_TRUSTED_PATHS = 2 * KITH_TRUSTED_MAX + KITH_TRUSTED_BRANCH,
 	KITH_TRUSTED_DEPTH = KITH_VOUCHINGS_MAX,
-	/* An expelled member receives the records about itself and the keys of three distinct paths. */
-	KITH_CAUSES_MAX = 1 + 3 * (KITH_TRUSTED_DEPTH + 1),
 	/* Records of services that a member may have at once, each a service or a part of one, and those
 	 * that it had before and that are kept as deleted, so that an older word of them counts for
 	 * nothing; and of all members, 128 MiB, besides what each has deleted, or offered before it started

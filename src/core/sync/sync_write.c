@@ -80,8 +80,8 @@ static bool add_words(struct kith_node *n, struct kith_stream *s, struct frame *
 	struct kith_sync *y = s->sync;
 	struct kith_msg m = {.kind = KITH_MSG_RECORD};
 
-	for (; y->tells_words && kith_words_tell(n, y->word_at, s->is_revoked ? s->causes : NULL,
-						 s->cause_count, &m.blob);
+	for (; y->tells_words &&
+	       kith_words_tell(n, y->word_at, s->is_revoked ? &s->peer : NULL, s->issuer, &m.blob);
 	     y->word_at++)
 		if (m.blob.len > 0 && !add(f, &m))
 			return false;

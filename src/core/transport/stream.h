@@ -52,8 +52,7 @@ struct kith_stream {
 	struct kith_cert_fact *certificate; /* owned reference; its own, which counts */
 	bool is_in_grace; /* the caller used a dropped cluster key, and may only fetch the current one */
 	bool is_revoked; /* it is expelled: it is told so, and that is all */
-	struct kith_mid causes[KITH_CAUSES_MAX]; /* if so: the targets of the records to send */
-	uint8_t cause_count;
+	uint8_t issuer[16]; /* if so: the id of the authority that signed its certificate */
 	struct kith_handshake *hs;  /* owned, until open; secret */
 	struct kith_channel *ch;    /* owned, from then; secret */
 	struct kith_sync *sync;     /* owned */

@@ -319,14 +319,13 @@ bool kith_trust_has_room(const struct kith_node *n, const struct kith_mid *by, c
 	return t->is.is_configured || t->is_free || count_branch(n, t->branch) < KITH_TRUSTED_BRANCH;
 }
 
-/* Whether the authority is on one of the paths of the one with this id. */
-static bool is_on_path(const struct kith_node *n, const uint8_t id[16], const struct kith_mid *by)
+bool kith_trust_is_on_path(const struct kith_node *n, const uint8_t id[16], const uint8_t key[16])
 {
 	uint32_t i;
 
 	for (i = 0; i < n->trust->count; i++)
 		if (is_same(n->trust->table[i].is.id, id) &&
-		    kith_trust_is_on(n, &n->trust->table[i], by->b))
+		    kith_trust_is_on(n, &n->trust->table[i], key))
 			return true;
 	return false;
 }
@@ -337,8 +336,8 @@ bool kith_trust_is_outside(const struct kith_node *n, const struct kith_authorit
 	if (w->key.kind != KITH_RECORD_REVOKE)
 		return false;
 	if (target != NULL)
-		return !is_on_path(n, target->issuer, &w->key.by);
-	return find(n, &w->key.target) != NULL && !is_on_path(n, w->key.target.b, &w->key.by);
+		return !kith_trust_is_on_path(n, target->issuer, w->key.by.b);
+	return find(n, &w->key.target) != NULL && !kith_trust_is_on_path(n, w->key.target.b, w->key.by.b);
 }
 
 /* --- certificates ---------------------------------------------------------------------------- */
@@ -421,29 +420,6 @@ int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *
 	if (cause != NULL)
 		*cause = last;
 	return verdict;
-}
-
-uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certificate *c,
-			  struct kith_mid targets[KITH_CAUSES_MAX])
-{
-	uint8_t count = 1;
-
-	kith_mid_make(&targets[0], c->identity);
-	for (uint32_t i = 0; i < n->trust->count; i++) {
-		const struct kith_trusted *t = &n->trust->table[i];
-
-		if (!is_same(t->is.id, c->issuer))
-			continue;
-		for (; t != NULL && count < KITH_CAUSES_MAX; t = kith_trust_parent(n, t)) {
-			uint8_t k = 0;
-
-			while (k < count && !is_same(targets[k].b, t->is.id))
-				k++;
-			if (k == count)
-				memcpy(targets[count++].b, t->is.id, sizeof(t->is.id));
-		}
-	}
-	return count;
 }
 
 int kith_trust_judge(struct kith_node *n, struct kith_bytes certificate,

@@ -20,7 +20,7 @@
 
 struct kith_authority_record;
 
-/* Why something does not count any more: what a word names, and whose word it is. */
+/* The revocation or retirement that voids a path, and its signer. */
 struct kith_cause {
 	struct kith_mid by;
 	bool has_heir;  /* of an authority: it is still vouching for one */
@@ -83,10 +83,8 @@ const uint8_t *kith_trust_issuer(const struct kith_node *n, const struct kith_ce
  * KITH_ECERT. *cause (may be NULL): the last that was said against it, or against its authority. */
 KITH_MUST_USE int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c,
 				    struct kith_cause *cause);
-/* Lists the member and the keys on its paths, and returns their number. An expelled member needs the records
- * about all of them to stop, because it may still hold a path that the others have dropped. */
-uint8_t kith_trust_causes(const struct kith_node *n, const struct kith_certificate *c,
-			  struct kith_mid targets[KITH_CAUSES_MAX]);
+/* Returns whether the authority `key` is the authority `id`, or above it on any path. */
+bool kith_trust_is_on_path(const struct kith_node *n, const uint8_t id[16], const uint8_t key[16]);
 /* Whether its time is over, with an hour for the clocks. */
 bool kith_trust_is_over(const struct kith_node *n, const struct kith_certificate *c);
 /* Whether a host admitted itself with it, by a ticket. */

@@ -217,17 +217,16 @@ struct kith_authority_record *kith_words_add(struct kith_node *n, const struct k
 	return w;
 }
 
-static bool is_wanted(const uint8_t id[16], const struct kith_mid *targets, size_t count)
+static bool is_wanted(const struct kith_node *n, const uint8_t target[16], const struct kith_mid *expelled,
+		      const uint8_t issuer[16])
 {
-	for (size_t i = 0; targets != NULL && i < count; i++)
-		if (memcmp(id, targets[i].b, sizeof(targets[i].b)) == 0)
-			return true;
-	return targets == NULL;
+	return expelled == NULL || memcmp(target, expelled->b, sizeof(expelled->b)) == 0 ||
+	       kith_trust_is_on_path(n, issuer, target);
 }
 
 /* The first so many are those by which the authorities of the table count, in its order; then come all. */
-bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *against, size_t count,
-		     struct kith_bytes *record)
+bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *expelled,
+		     const uint8_t issuer[16], struct kith_bytes *record)
 {
 	const uint32_t vouched = n->trust->count;
 	const struct kith_authority_record *w;
@@ -236,13 +235,13 @@ bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_m
 	if (at >= vouched + n->words->count)
 		return false;
 	if (at < vouched) {
-		if (is_wanted(n->trust->table[at].is.id, against, count))
+		if (is_wanted(n, n->trust->table[at].is.id, expelled, issuer))
 			*record = n->trust->table[at].is.vouching;
 		return true;
 	}
 	w = &n->words->table[at - vouched];
-	if (against == NULL ||
-	    (w->key.kind == KITH_RECORD_REVOKE && is_wanted(w->key.target.b, against, count)))
+	if (expelled == NULL ||
+	    (w->key.kind == KITH_RECORD_REVOKE && is_wanted(n, w->key.target.b, expelled, issuer)))
 		*record = w->record->raw;
 	return true;
 }
