@@ -335,6 +335,29 @@ def absent_during_an_expulsion():
     check("or that it is outside the heir's scope", outside.process.wait(30) == 78)
 
 
+def outside_a_narrower_scope():
+    clock = Clock("all")
+    web, running, off = (Host(name, clock) for name in ("web", "b1", "b2"))
+    web.kith("init", "prod", "--name", "web", "--state", "web", "--seed", web.listen)
+    web.start()
+    vouch = ("authority", "vouch", "site", *ROOT)
+    web.kith(*vouch, "--name", "b*")
+    for host in running, off:
+        host.install(web.kith("admit", host.name, *SITE).stdout)
+        host.start()
+    until(lambda: web.sees(running) and web.sees(off))
+    off_id = web.member("b2")["id"]
+    off.stop(signal.SIGTERM)
+    said = web.kith(*vouch, "--name", "c*", "--expel").stderr
+    check("a narrowing says how to make it permanent", off_id in said and "kith revoke ID" in said, said)
+    check("a host outside the scope stops", running.process.wait(30) == 78)
+    web.kith("revoke", off_id, *ROOT)
+    said = web.kith(*vouch, "--name", "b*").stderr
+    check("a widening warns of expelled hosts", "can return, unless it is revoked" in said, said)
+    off.launch()
+    check("and lets no revoked one return", off.process.wait(30) == 78)
+
+
 def keys_below_a_narrower_scope():
     web = found(Clock("all"), "web")
     web.start()
@@ -445,4 +468,5 @@ def days_left(host):
 
 run(changing_hosts, keys, stolen_renewer, delegate_and_ticket, outdated_files, replacing_the_authority,
     longer_delegations, long_chain, left_behind, second_retirement, isolated_member,
-    absent_during_an_expulsion, keys_below_a_narrower_scope, expiry_and_loss, silent_ends)
+    absent_during_an_expulsion, outside_a_narrower_scope, keys_below_a_narrower_scope, expiry_and_loss,
+    silent_ends)

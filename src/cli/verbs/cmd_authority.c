@@ -171,6 +171,8 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_UNREACHABLE || got == KITH_EXIT_FORBIDDEN) {
 		memset(&c->failure, 0, sizeof(c->failure));
 		kith_cli_say(c, "warning: no kithd is reachable to list the hosts that the new scope would expel");
+		kith_cli_say(c, "  If %s is outdated, this undoes a narrowing; add --via root@MEMBER to check.",
+			     f->path);
 	} else if (got != KITH_EXIT_YES) {
 		return got;
 	}
@@ -185,8 +187,8 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 	if (got != KITH_EXIT_YES)
 		return got;
 	return kith_impact_check(c, *x, kith_args_has(a, "expel"),
-				 "repeat every scope flag that they need, or first renew each with a file that "
-				 "keeps it: kith renew NODE --authority FILE\nor use --expel to expel them");
+				 "repeat every scope flag that they need, and --vouches if a key below signed\n"
+				 "or first renew each with a file that keeps it: kith renew NODE --authority FILE\nor use --expel to expel them");
 }
 
 static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const struct kith_mid *id,
@@ -320,6 +322,10 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES && !is_new)
 		widened = kith_limits_warn(c, path, kith_limits_of_scope(&former),
 					   kith_limits_of_scope(&v));
+	if (widened != 0)
+		fputs("      A host that a narrower scope expelled can return, unless it is revoked.\n", c->err);
+	if (got == KITH_EXIT_YES && impact != NULL && impact->count > 0)
+		kith_cli_say(c, "A wider scope could let these hosts return. To prevent that: kith revoke ID");
 	if (got == KITH_EXIT_YES && !is_pool && (v.flags & KITH_VOUCH_VOUCHES) != 0)
 		warn_of_depth(c, &f);
 	kith_authority_id(id.b, v.key);
