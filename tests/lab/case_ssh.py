@@ -283,7 +283,9 @@ def certificates():
               "ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=~/clock.so SHIFT_FILE=~/shift "
               f"kith admit b --key $key -a /lab/admin/prod.authority >{STATE}/cluster.join")
     expect("an expired host needs the flag", admit, 6, "expired")
+    on("two", "touch late")
     expect("which revives it", f"{admit} --reissue", 0, "ready member")
+    on("two", "rm late")
     on("admin", f"! {cut('install whole')} {admit} --no-events --reissue")
     check("a lost connection leaves no kithd stopped",
           "alive" in on("two", "kith wait ready && kith members b"))

@@ -33,8 +33,10 @@ STAND_INS = {
     "systemctl": """
         case $* in
         'start kithd' | 'enable --now kithd')
-            kithd >>~/kithd.log 2>&1 &
+            # With the file "late", the unit is active before kithd listens, as after an expiry.
+            (test ! -e ~/late || sleep 1; exec kithd) >>~/kithd.log 2>&1 &
             echo $! >~/kithd.pid
+            test ! -e ~/late || exit 0
             exec kith -q wait 'members>=1' ;;
         'stop kithd') signal=TERM ;;
         'kill -s KILL kithd') signal=KILL ;;

@@ -8,6 +8,7 @@
 #include "cli/rpc/caller.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -149,6 +150,21 @@ static enum kith_exit reach_daemon(struct kith_cli *c)
 	return got;
 }
 
+/* A kithd that waits with an expired certificate is active, but looks for a new one only once a
+ * second. */
+static void await_socket(const struct kith_cli *c)
+{
+	enum { WAIT_MS = 5000, POLL_MS = 100 };
+
+	for (int waited_ms = 0; waited_ms < WAIT_MS; waited_ms += POLL_MS) {
+		struct kith_cli attempt = *c;
+
+		if (reach_daemon(&attempt) != KITH_EXIT_UNREACHABLE)
+			return;
+		(void)poll(NULL, 0, POLL_MS);
+	}
+}
+
 /* Only kithd's answer counts, because systemctl also succeeds if it skips the unit. */
 static enum kith_exit start(struct step *s)
 {
@@ -156,7 +172,8 @@ static enum kith_exit start(struct step *s)
 
 	if (reach_daemon(&before) == KITH_EXIT_YES)
 		return KITH_EXIT_YES;
-	(void)systemctl(&starting, "enable", "--now");
+	if (systemctl(&starting, "enable", "--now") == KITH_EXIT_YES)
+		await_socket(s->c);
 	if (reach_daemon(&starting) == KITH_EXIT_YES)
 		kith_write_key_bool(s->reply, "started", true);
 	else
