@@ -127,12 +127,13 @@ echo 00000000 >"$tmp/app/machine"
 ticket 6d
 mount_ticket 6d
 spawn app app-2
-check "a member opens in the directory of another machine" prints app '^opened as app-2$'
 if grep -qs '^[0-9a-f]\{32\}$' /etc/machine-id; then
+	check "a member opens in the directory of another machine" prints app '^opened as app-2$'
 	check "it sets the former identity aside" cmp "$tmp"/app/former-*/identity "$tmp/before"
 	check "and has a new one" test "$(cksum <"$tmp/app/identity")" != "$(cksum <"$tmp/before")"
 else
-	check "without a machine id it keeps the identity" cmp "$tmp/app/identity" "$tmp/before"
+	check "without a machine id a member keeps its name" prints app '^opened as app-1$'
+	check "and its identity" cmp "$tmp/app/identity" "$tmp/before"
 fi
 stop app KILL
 
