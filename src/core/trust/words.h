@@ -72,8 +72,7 @@ const struct kith_authority_record *
 kith_words_against(const struct kith_node *n, const struct kith_mid *target, uint32_t *count);
 /* Number `at` of what a synchronisation tells, in an order in which it can be believed; no bytes where
  * nothing is to be told. Unless `expelled` is NULL, that member gets only the records about itself and the
- * keys on all paths of its `issuer`: it may hold a path that the others have dropped. False: there are no
- * more. */
+ * keys on the paths of its `issuer`, retired ones included. False: there are no more. */
 bool kith_words_tell(const struct kith_node *n, uint32_t at, const struct kith_mid *expelled,
 		     const uint8_t issuer[16], struct kith_bytes *record);
 /* Of all; zero when there are none. */
