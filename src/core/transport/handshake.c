@@ -46,7 +46,8 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 	if (r == KITH_ENOMEM)
 		return KITH_SEED_CLOSED;
 	/* Whoever is expelled may come to hear that: its key is proven all the same. */
-	if ((r == KITH_EREVOKED || r == KITH_ESCOPE) && s->purpose == KITH_STREAM_FOR_PEER && !is_self_mid(n, &mid)) {
+	if ((r == KITH_EREVOKED || r == KITH_ESCOPE) && s->purpose == KITH_STREAM_FOR_PEER &&
+	    !is_self_mid(n, &mid)) {
 		/* The verdict needed no signature, but a forged certificate must get no record. */
 		KITH_COUNT(n, signatures_checked);
 		if (kith_cert_verify(certificate.p, certificate.len, kith_trust_issuer(n, &came),
