@@ -66,12 +66,12 @@ ask a authority vouch site-b --days 30 --authority "$root" 2>out
 check "its time can not be cut short" test $? -ne 0
 check "and the cure is told" grep -q 'retire it' out
 admits before.authority web-2 --zone b && installs web-2 web-2.join
-start web-2
+launch web-2
 check "what is outside is refused, whoever signs it" until_true logged a 'packets\.dropped.*outside their authority.s scope'
-check "and the host itself is told" until_true logged web-2 'seed\.failed.*does not trust this host'
+check "and the host itself stops" until_true logged web-2 'daemon\.stop.*this host is revoked'
 check "it is no member" sees_nobody a web-2
 check "who is inside stays one" sees a alive web-1
-stop web-2 QUIT
+end_of web-2
 
 ask a authority retire "$(id_of configured)" --expel --authority site-b.authority 2>out
 check "nobody retires who is above him" test $? -eq 78
