@@ -149,12 +149,21 @@ static bool is_lost(const struct kith_exchange *x)
 	       kith_socket_inode(x->fd) == x->inode && (fcntl(x->fd, F_GETFL) & O_APPEND) == 0;
 }
 
-/* Only the session leader does this, because the services must not end with one of its workers. */
+/* After a second fork, as in musl's daemon(), the leader's child is the first process of the
+ * session. */
+static bool heads_session(pid_t pid)
+{
+	const pid_t sid = getsid(0);
+
+	return sid == pid || (getsid(getppid()) != sid && has_ended(sid));
+}
+
+/* Only the daemon itself does this, because the services must not end with one of its workers. */
 void kith_fork_recover(struct kith_client *c)
 {
 	const struct kith_client_session *old = &c->inherited;
 
-	if (old->all != NULL && getsid(0) == c->pid && (!old->has_registered || is_lost(&old->x)) &&
-	    has_ended(old->pid))
+	if (old->all != NULL && (!old->has_registered || is_lost(&old->x)) &&
+	    heads_session(c->pid) && has_ended(old->pid))
 		move_registrations(c);
 }

@@ -88,6 +88,8 @@ static int run(const char *verb, int number)
 		timeout_ms = number;
 	if (strcmp(verb, "fork") == 0 && fork() == 0)
 		_exit(pause());
+	if (strcmp(verb, "refork") == 0 && fork() > 0)
+		_exit(0);
 	if (strcmp(verb, "daemon") == 0)
 		return daemon(1, 1);
 	if (strcmp(verb, "detach") == 0)

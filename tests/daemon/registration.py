@@ -229,6 +229,13 @@ def a_lookup_restores_a_daemon_in_another_namespace(h):
     assert program("look") == "ok" and ports() == [1]
 
 
+def also_if_it_forked_twice(h):
+    program = daemonize(h, h.program(1, prefix=unshare("-rn")))
+    assert program("refork") == "ok"
+    h.restart()
+    until(lambda: program("look") == "ok" and ports() == [1])
+
+
 def no_daemon_restores_what_its_parent_freed(h):
     program = h.program(1)
     h.callback(program.stdin.close)
@@ -324,6 +331,7 @@ TESTS = [
     one_user_has_room_for_its_workers, a_daemon_keeps_its_services, a_daemon_completes_a_registration,
     a_daemon_keeps_the_drain_of_an_operator, so_it_does_while_kithd_is_frozen,
     a_waiting_daemon_inherits_no_drain, a_lookup_restores_a_daemon_in_another_namespace,
+    also_if_it_forked_twice,
     no_daemon_restores_what_its_parent_freed, a_deregistration_over_the_rate_is_repeated,
 ]
 
