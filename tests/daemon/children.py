@@ -122,7 +122,7 @@ class Terminal:
 def every_signal_is_passed_on(d):
     run, sent = start(*RUN, "./probe", "a"), []
     program = pid_of("a")
-    for name in "HUP USR1 USR2 WINCH ALRM PIPE ABRT PWR URG TTIN TTOU RTMIN".split():
+    for name in "HUP USR1 USR2 WINCH ALRM PIPE ABRT PWR URG TTIN TTOU RTMAX".split():
         sent.append(getattr(signal, "SIG" + name))
         run.send_signal(sent[-1])
         until(lambda: signals_of("a") == sent)

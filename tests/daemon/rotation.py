@@ -17,6 +17,7 @@ ROOT = ("-a", "prod.authority")
 ROTATE = ("key", "rotate", *ROOT)
 TIMEOUT, REFUSED, BAD = 5, 6, 78
 STEP_OFFSET = 24  # in the state file
+F_SETPIPE_SZ = 1031  # the module fcntl has it only from Python 3.10
 os.umask(0o077)
 
 
@@ -59,7 +60,7 @@ def interrupt(host, step, *authority):
     """Ends a lone host's rotation after step 1 or 2, whose line blocks on a full pipe."""
     reader, writer = os.pipe()
     room = (step - 1) * len("1 of 1 members accept the new key\n")
-    os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 1) - room))
+    os.write(writer, bytes(fcntl.fcntl(writer, F_SETPIPE_SZ, 1) - room))
     command = subprocess.Popen([BUILD / "kith", "key", "rotate", *authority], env=host.env, stderr=writer)
     state = Path(host.name, "rotation")
     try:

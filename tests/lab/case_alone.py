@@ -18,7 +18,7 @@ from deploy.events import Site
 from deploy.machine import NEW, kill_group
 from deploy.proxies import PROXIES, HAProxy
 from deploy.runner import is_installed
-from lab import BOUND_S, PORT, Lab, Unavailable, _ready, check, finish, say, skip, wait_for
+from lab import BOUND_S, PORT, Lab, Net, Unavailable, _ready, check, finish, say, skip, wait_for
 
 CONF = "[http]\nlisten = 127.0.0.1:8500\n[answers]\nwhen-alone = keep\n[timing]\nforget-after = 1m\n"
 FAST = "probe-interval = 300ms\nprobe-timeout = 100ms\nrelay-timeout = 150ms\n"
@@ -169,7 +169,12 @@ def main():
                         help="add a member on another port, which all hosts still reach over TCP")
     options = parser.parse_args()
     closed_s = options.closed_s
-    _ready()
+    try:
+        _ready()
+        Net(2, 1).close()
+    except Unavailable as reason:
+        print(f"1..0 # SKIP {reason}")
+        return
     proxies = list(filter(is_installed, PROXIES if closed_s else [HAProxy]))
     with Lab(hosts=6, families="4", cluster=False, conf=CONF + ("" if closed_s else FAST)) as lab:
         lab.admit(lab.hosts)

@@ -159,7 +159,8 @@ static bool write_fails(int fd, const char *data, size_t len, off_t offset)
 	struct stat st;
 	enum fault fault;
 
-	if (REAL(fstat)(fd, &st) != 0 || !S_ISREG(st.st_mode))
+	/* Before version 2.33, glibc has no symbol fstat, so REAL() would not find it. */
+	if (fstatat(fd, "", &st, AT_EMPTY_PATH) != 0 || !S_ISREG(st.st_mode))
 		return false;
 	if (offset < 0)
 		offset = fcntl(fd, F_GETFL) & O_APPEND ? st.st_size : lseek(fd, 0, SEEK_CUR);

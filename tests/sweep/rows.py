@@ -177,6 +177,8 @@ JOIN_TICKET = "join ./ticket --name a --state a --config etc"
 JOIN_LATER = "join ./later --name a --state a --config etc"
 LATER = [*TICKET, JOIN_TICKET, START, STOP, *NEW_KEY, "key add new.key" + SIGN, "ticket --ttl 20d >later"]
 COPY = [*LATER, write("a/machine", "00000000\n")]
+# Without a machine id, a member cannot tell a copy, and only takes the later ticket.
+HAS_MACHINE_ID = os.path.isfile("/etc/machine-id") and os.path.getsize("/etc/machine-id") >= 32
 ROTATE = "key rotate --timeout 2s"
 THIRD_KEY = "key new >third.key"
 ADD_THIRD = "key add third.key --state a"
@@ -299,7 +301,8 @@ ROWS = [
     # The embedded member
     Row("agent-ticket", TICKET, open_ticket, kind="agent"),
     Row("agent-later", LATER, open_later, kind="agent"),
-    Row("agent-copy", COPY, lambda host: host.start("later"), kind="agent"),
+    Row("agent-copy", COPY, (lambda host: host.start("later")) if HAS_MACHINE_ID else open_later,
+        kind="agent"),
     Row("agent-follow", LATER, replace_ticket, open_ticket, kind="agent", waits=True),
     Row("agent-open", REVOKED, START, kind="agent", keeps_view=True, survives=[FULL_DISK]),
     Row("agent-rotated", [*FOUNDED, note_old_key, START, rotate_but_keep_identity_file, STOP], START,

@@ -33,6 +33,7 @@ class Backend(Machine):
     def __init__(self, host, front):
         super().__init__(host)
         self.front = front
+        self.write("received", "")
 
     def displays(self):
         """Paths become relative, because each command runs in its machine's directory."""
@@ -47,7 +48,6 @@ class Backend(Machine):
             self.write(f"srv/web/{release}/webd", f"#!/bin/sh\necho $$ >webd.pid\nexec {sys.executable} "
                        f"-IS {WEBD} received {self.name}/{release} {status} {start_s} $1\n")
         self.link("srv/web/current", "v1")
-        self.write("received", "")
         self.write("bin/systemctl", SYSTEMCTL)
         os.mkfifo(self.root / "finished")
 

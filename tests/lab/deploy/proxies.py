@@ -2,6 +2,7 @@
 """The manual's proxies. The test adds only listeners, paths and the timeouts of Debian's configuration."""
 
 import shutil
+import subprocess
 
 from clients import recipe, recipes
 from deploy.machine import ROUTER, ended, setting, until
@@ -54,8 +55,10 @@ class Nginx(Proxy):
 
         (home / "conf.d").mkdir(parents=True)
         machine.write("nginx/update-web", script)
+        # The option came with nginx 1.19.5.
+        log = "-e stderr" * (" -e " in subprocess.getoutput("nginx -h"))
         machine.write("bin/nginx",
-                      f'#!/bin/sh\nexec {shutil.which("nginx")} -p {home} -c conf -e stderr "$@"\n')
+                      f'#!/bin/sh\nexec {shutil.which("nginx")} -p {home} -c conf {log} "$@"\n')
         configure("")
         machine.spawn("nginx", "exec nginx")
         await until((home / "pid").exists, "nginx starts")
