@@ -188,7 +188,8 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 		return got;
 	return kith_impact_check(c, *x, kith_args_has(a, "expel"),
 				 "repeat every scope flag that they need, and --vouches if a key below signed\n"
-				 "or first renew each with a file that keeps it: kith renew NODE --authority FILE\nor use --expel to expel them");
+				 "or first renew each with a file that keeps it: kith renew NODE --authority FILE\n"
+				 "or use --expel to expel them");
 }
 
 static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const struct kith_mid *id,
