@@ -453,6 +453,38 @@ static void a_host_learns_that_it_is_outside_the_scope(void **state)
 	}
 }
 
+static bool has_exited_without_a_join(struct cluster *c, void *arg)
+{
+	struct kith_view view;
+
+	if (has_exited(c, arg))
+		return true;
+	kith_node_view(cluster_node(c, ABSENT), &view);
+	assert_false(view.informed || view.joined);
+	return false;
+}
+
+/* The sync holds no member, so a host that relied on it would be ready with empty answers. */
+static void the_sync_of_an_expelled_newcomer_is_no_join(void **state)
+{
+	struct cluster *c = story_new(3, 5770);
+	const uint32_t heir = cluster_authority_add(c, "heir", "*", CLUSTER_ROOT);
+
+	(void)state;
+	cluster_admit(c, 0, heir);
+	cluster_admit(c, 1, heir);
+	cluster_start(c, 0);
+	cluster_start(c, 1);
+	cluster_join(c, 1, 0);
+	cluster_wait_status(c, 0, 1, KITH_STATUS_ALIVE, 10 * S);
+	assert_int_equal(cluster_retire(c, 0, CLUSTER_ROOT, CLUSTER_ROOT, heir), 0);
+	cluster_run(c, 70 * S); /* the wait for an heir's records ends */
+	cluster_start(c, ABSENT);
+	cluster_join(c, ABSENT, 0);
+	cluster_wait(c, 90 * S, has_exited_without_a_join, NULL, "the expelled host has exited");
+	cluster_free(&c);
+}
+
 static void the_paths_of_other_delegates_hide_no_retirement(void **state)
 {
 	struct cluster *c = story_new(3, 5760);
@@ -510,6 +542,7 @@ int main(void)
 		cmocka_unit_test(a_renewer_only_signs_certificates),
 		cmocka_unit_test(a_pool_reaches_only_its_own_hosts),
 		cmocka_unit_test(a_host_learns_that_it_is_outside_the_scope),
+		cmocka_unit_test(the_sync_of_an_expelled_newcomer_is_no_join),
 		cmocka_unit_test(the_paths_of_other_delegates_hide_no_retirement),
 		cmocka_unit_test(a_host_learns_that_the_heir_removed_its_path),
 	};

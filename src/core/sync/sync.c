@@ -116,6 +116,8 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	if (s->is_revoked) /* nothing that it says counts */
 		return m->p >= KITH_PROTOCOL_MIN;
 	if (y->is_initiator) {
+		if (m->o == 0) /* a responder counts itself, unless it has expelled the caller */
+			y->refusal = KITH_SEED_CLOSED;
 		kith_clocks_update_floor(n, &s->peer, m->u);
 		n->feedback->seen_at = (struct kith_addr){0}; /* unless `seen` follows */
 	}

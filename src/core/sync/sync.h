@@ -68,7 +68,7 @@ struct kith_sync {
 	bool is_initiator, is_counted;
 	bool is_deferred; /* the caller has yet to repeat its first question */
 	struct kith_deferral deferral;
-	/* The responder's word why it answers nothing: BUSY or FULL; else JOINED. */
+	/* Why the responder answers nothing: BUSY, FULL, or CLOSED for an expelled caller; else JOINED. */
 	enum kith_seed_result refusal;
 	bool is_our_turn; /* to speak */
 	bool has_asked;   /* in the turn under way, whosever it is */

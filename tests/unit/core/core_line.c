@@ -207,7 +207,7 @@ struct kith_msg line_hello(void)
 {
 	static const uint8_t trust[16], root[8];
 	struct kith_msg m = {.kind = KITH_MSG_HELLO, .p = 1, .u = FIX_UNIX_S, .trust = trust,
-			     .root = root};
+			     .root = root, .o = 1};
 
 	return m;
 }
