@@ -481,7 +481,7 @@ static void the_sync_of_an_expelled_newcomer_is_no_join(void **state)
 	cluster_run(c, 70 * S); /* the wait for an heir's records ends */
 	cluster_start(c, ABSENT);
 	cluster_join(c, ABSENT, 0);
-	cluster_wait(c, 90 * S, has_exited_without_a_join, NULL, "the expelled host has exited");
+	cluster_wait(c, 10 * S, has_exited_without_a_join, NULL, "the expelled host has exited");
 	cluster_free(&c);
 }
 

@@ -56,7 +56,7 @@ static bool may_lack(const struct kith_node *n, kith_us since)
 {
 	const struct kith_partners *s = n->partners;
 
-	return !s->is_joined ||
+	return (!s->is_joined && !n->expulsions->has_verdict) ||
 	       (s->differs_since != KITH_NEVER && (s->synced == KITH_NEVER || s->synced < since));
 }
 

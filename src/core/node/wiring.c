@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/node/wiring.h"
 
+#include "core/ingest/expel.h"
 #include "core/ingest/store.h"
 #include "core/local/rival.h"
 #include "core/transport/carrier.h"
@@ -79,6 +80,7 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 	if (!kith_sync_pump(n, s))
 		return;
 	result = kith_sync_result(n, s);
+	n->expulsions->has_verdict |= result == KITH_SEED_CLOSED;
 	if (s->sync->refusal == KITH_SEED_JOINED) {
 		struct kith_peer *p = kith_peer_find(n, &s->peer);
 
