@@ -56,7 +56,9 @@ static bool may_lack(const struct kith_node *n, kith_us since)
 {
 	const struct kith_partners *s = n->partners;
 
-	return (!s->is_joined && !n->expulsions->has_verdict) ||
+	if (n->expulsions->has_verdict && n->expulsions->verdict_at >= since)
+		return false;
+	return !s->is_joined ||
 	       (s->differs_since != KITH_NEVER && (s->synced == KITH_NEVER || s->synced < since));
 }
 

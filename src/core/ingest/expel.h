@@ -21,7 +21,8 @@ struct kith_node;
 
 struct kith_expulsions {
 	bool is_due;
-	bool has_verdict; /* a member that expelled this node has sent all records about its paths */
+	bool has_verdict;   /* a member that expelled this node has sent all records about its paths */
+	kith_us verdict_at; /* when that last happened */
 	kith_us judged; /* when all were last */
 	uint32_t *told; /* owned; slots of those who have left so */
 	uint32_t count, room;

@@ -80,7 +80,10 @@ static void stream_writable(struct kith_node *n, struct kith_stream *s)
 	if (!kith_sync_pump(n, s))
 		return;
 	result = kith_sync_result(n, s);
-	n->expulsions->has_verdict |= result == KITH_SEED_CLOSED;
+	if (result == KITH_SEED_CLOSED) {
+		n->expulsions->has_verdict = true;
+		n->expulsions->verdict_at = n->now;
+	}
 	if (s->sync->refusal == KITH_SEED_JOINED) {
 		struct kith_peer *p = kith_peer_find(n, &s->peer);
 
