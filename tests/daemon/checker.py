@@ -285,7 +285,10 @@ def a_check_keeps_its_state_while_kithd_stands_still(stack):
         time.sleep(1.6)  # the fault: a pause that outlasts the timeout
         kithd.process.send_signal(signal.SIGCONT)
         until(lambda: "kithd fell behind" in kithd.log())
-    assert counter(kithd, "tcp_critical") == 0
+    # The retry finds the port closed, so only that may be the first failure.
+    until(lambda: "service.unhealthy" in kithd.log())
+    assert "health=critical" not in kithd.log().partition("kithd fell behind")[0]
+    assert "Connection refused" in re.search("service.unhealthy.*", kithd.log())[0]
 
 
 CASES = [the_bundle_is_read_once_and_after_each_change, a_trusted_certificate_needs_no_root,
