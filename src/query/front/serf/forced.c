@@ -113,6 +113,9 @@ void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
 	if (kith_node_forget(s->app->host.node, s->app->t.now, &f.mid) != 0 &&
 	    kith_forced_find(s, &f.mid, &i))
 		kith_forced_remove(s, i);
+	/* After a crash, no peer could correct a snapshot that still lists the member. */
+	if (s->app->host.keep != NULL)
+		(void)s->app->host.keep(s->app->host.ctx, KITH_RPC_KEEP_MEMBERS);
 }
 
 /* Each host declares a failure at its own time, so an event can arrive before that. The node

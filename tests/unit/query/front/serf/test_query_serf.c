@@ -332,8 +332,10 @@ static void a_tickets_host_removes_no_admitted_member(void **state)
 		m->issuer[0] = kinds & 1;
 		sender.issuer[0] = kinds & 2;
 		memcpy(payload, &m->mid, sizeof(m->mid));
+		w.kept = KITH_RPC_KEEP_SERVICES;
 		kith_forced_event_in(&serf, &event);
 		assert_int_equal(w.node->count, before + (kinds == 2));
+		assert_int_equal(w.kept == KITH_RPC_KEEP_MEMBERS, kinds != 2); /* stored at once */
 	}
 }
 
