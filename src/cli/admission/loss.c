@@ -146,7 +146,8 @@ static enum kith_exit suggest(const struct search *s)
 
 	kith_hex_write(s->ids[0].b, sizeof(s->ids[0].b), hex);
 	snprintf(hint, sizeof(hint),
-		 "copy its pool's *.pool.issued beside the authority file, and repeat the command\n"
+		 "if a pool admitted it, copy that *.pool.issued beside the authority file, and "
+		 "repeat\n"
 		 "or, if you trust this kithd: kith revoke %s",
 		 hex);
 	return kith_cli_fail(s->c, KITH_EXIT_NO, "not_found", hint,

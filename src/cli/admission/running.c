@@ -72,7 +72,8 @@ enum kith_exit kith_running_find(struct kith_cli *c, const char *dir, const stru
 		return got;
 	memset(&c->failure, 0, sizeof(c->failure));
 	return kith_cli_fail(c, got, "daemon_down",
-			     "repeat the command with that member's --socket",
+			     "if it has just stopped, its log says why\n"
+			     "otherwise repeat the command with that member's --socket",
 			     "%s runs and does not answer at %s", f->name, c->socket);
 }
 
