@@ -6,6 +6,7 @@
 #include "story/story.h"
 
 #include "base/glob.h"
+#include "core/runtime/state.h"
 #include "sim/world/authorities.h"
 #include "sim/world/insider.h"
 #include "sim/world/process.h"
@@ -485,6 +486,42 @@ static void the_sync_of_an_expelled_newcomer_is_no_join(void **state)
 	cluster_free(&c);
 }
 
+/* The seed hears of the narrowing, but is cut off from the host that widens the scope again. */
+static void a_seed_that_missed_a_widening_stops_no_newcomer(void **state)
+{
+	(void)state;
+	for (int has_heir = 0; has_heir <= 1; has_heir++) {
+		struct cluster *c = story_new(3, 5780);
+		const uint32_t top = has_heir ? cluster_authority_add(c, "heir", "*", CLUSTER_ROOT)
+					      : CLUSTER_ROOT;
+		const uint32_t site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+
+		cluster_admit(c, ABSENT, site);
+		for (uint32_t i = 0; i < ABSENT; i++) {
+			cluster_admit(c, i, top);
+			cluster_start(c, i);
+		}
+		cluster_join(c, 1, 0);
+		cluster_wait_status(c, 0, 1, KITH_STATUS_ALIVE, 10 * S);
+		assert_int_equal(cluster_vouch(c, 0, site, CLUSTER_ROOT), 0);
+		if (has_heir)
+			assert_int_equal(cluster_retire(c, 0, CLUSTER_ROOT, CLUSTER_ROOT, top), 0);
+		cluster_run(c, 2 * S); /* a later record needs a later second */
+		restate(c, top, site, "b*", KITH_VOUCH_REVOKES);
+		cluster_run(c, 70 * S); /* the wait for an heir's records ends */
+		cluster_cut_off(c, 0);
+		restate(c, top, site, "n*", KITH_VOUCH_REVOKES);
+		cluster_start(c, ABSENT);
+		cluster_join(c, ABSENT, 1);
+		cluster_run(c, 70 * S);
+		assert_false(has_exited_without_a_join(c, NULL));
+		assert_int_equal(cluster_node(c, 1)->stats.drops.stream_frame, 0);
+		cluster_reconnect(c, 0);
+		cluster_wait_all_see_all(c, 90 * S);
+		cluster_free(&c);
+	}
+}
+
 static void the_paths_of_other_delegates_hide_no_retirement(void **state)
 {
 	struct cluster *c = story_new(3, 5760);
@@ -543,6 +580,7 @@ int main(void)
 		cmocka_unit_test(a_pool_reaches_only_its_own_hosts),
 		cmocka_unit_test(a_host_learns_that_it_is_outside_the_scope),
 		cmocka_unit_test(the_sync_of_an_expelled_newcomer_is_no_join),
+		cmocka_unit_test(a_seed_that_missed_a_widening_stops_no_newcomer),
 		cmocka_unit_test(the_paths_of_other_delegates_hide_no_retirement),
 		cmocka_unit_test(a_host_learns_that_the_heir_removed_its_path),
 	};

@@ -113,8 +113,10 @@ static bool on_hello(struct kith_node *n, struct kith_stream *s, const struct ki
 	uint8_t trust[16];
 
 	y->hello_seen = true;
-	if (s->is_revoked) /* nothing that it says counts */
-		return m->p >= KITH_PROTOCOL_MIN;
+	/* Nothing that it says counts. This node may have missed a wider scope, so it does not stop a
+	 * newcomer, which has no frozen answers to give. */
+	if (s->is_revoked)
+		return m->p >= KITH_PROTOCOL_MIN && !(s->is_outside_scope && m->o <= 1);
 	if (y->is_initiator) {
 		if (m->o == 0) /* a responder counts itself, unless it has expelled the caller */
 			y->refusal = KITH_SEED_CLOSED;

@@ -65,7 +65,9 @@ static void add_hello(struct kith_node *n, const struct kith_stream *s, struct f
 
 	if (s->purpose == KITH_STREAM_FOR_KEYS)
 		m.f |= KITH_HELLO_KEYS;
-	if (!s->is_revoked) {
+	if (s->is_revoked) { /* older callers take the sync for a join, but then stay unready */
+		m.f = KITH_HELLO_WAITING | KITH_HELLO_LEARNING;
+	} else {
 		kith_peers_make_root(n, root);
 		kith_words_digest(n, trust);
 	}

@@ -60,6 +60,7 @@ static enum kith_seed_result judge_peer(struct kith_node *n, struct kith_stream 
 		memcpy(identity, came.identity, KITH_KEY_LEN);
 		s->peer = mid;
 		s->is_revoked = true;
+		s->is_outside_scope = r == KITH_ESCOPE;
 		return KITH_SEED_JOINED;
 	}
 	if (r != 0) {

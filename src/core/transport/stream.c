@@ -313,7 +313,8 @@ static bool take_frame(struct kith_node *n, struct kith_stream *s, size_t len)
 		kith_wipe(plain, plain_len); /* it may hold cluster keys */
 	kith_mem_free(&n->alloc, plain);
 	if (!ok) {
-		KITH_DROP(n, stream_frame);
+		if (!s->is_outside_scope) /* the handshake has counted it */
+			KITH_DROP(n, stream_frame);
 		kith_stream_end(n, s, n->stream_hooks->failure(s), false);
 	}
 	return ok;

@@ -52,6 +52,7 @@ struct kith_stream {
 	struct kith_cert_fact *certificate; /* owned reference; its own, which counts */
 	bool is_in_grace; /* the caller used a dropped cluster key, and may only fetch the current one */
 	bool is_revoked; /* it is expelled: it is told so, and that is all */
+	bool is_outside_scope; /* if so: a wider scope would undo that */
 	uint8_t issuer[16]; /* if so: the id of the authority that signed its certificate */
 	struct kith_handshake *hs;  /* owned, until open; secret */
 	struct kith_channel *ch;    /* owned, from then; secret */

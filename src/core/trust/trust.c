@@ -414,7 +414,7 @@ int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *
 		r = judge_path(n, &n->trust->table[i], c, &a, &each);
 		if (r == KITH_EREVOKED && each.retired >= last.retired)
 			last = each;
-		if (r != KITH_ESCOPE || verdict != KITH_EREVOKED)
+		if (r != KITH_EREVOKED || verdict != KITH_ESCOPE) /* a wider scope would open that path */
 			verdict = r;
 	}
 	if (cause != NULL)

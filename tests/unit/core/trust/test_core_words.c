@@ -102,6 +102,32 @@ static void who_is_revoked_goes_and_stays_away(void **state)
 	fix_end(&f);
 }
 
+/* Version 1.2.0 counts the sync as a join, and would be ready with no members. */
+static void an_expelled_caller_hears_that_the_node_is_not_ready(void **state)
+{
+	static const uint8_t zero[128];
+	const struct kith_msg turn[] = {line_hello(),
+					{.kind = KITH_MSG_PARTS, .lo = zero, .blob = {zero, sizeof(zero)}},
+					{.kind = KITH_MSG_END}};
+	struct kith_msg hello;
+	struct person a;
+	struct line l;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	kith_node_set_ready(f.n, KITH_READY_YES);
+	person_joins(&f, &a, 1);
+	assert_int_equal(revoke(&f, &a.id.mid, LATER), 0);
+	assert_true(line_open(&f, &l, &a, 2));
+	line_say(&f, &l, turn, 3, false);
+	assert_int_equal(line_heard(&l, KITH_MSG_HELLO, &hello), 1);
+	assert_int_equal(hello.o, 0);
+	assert_int_equal(hello.f, KITH_HELLO_WAITING | KITH_HELLO_LEARNING);
+	line_fini(&f, &l);
+	fix_end(&f);
+}
+
 /* All members are looked at for each: the same word again, but for longer, must not cost that each time. */
 static void many_at_a_time_are_judged_together(void **state)
 {
@@ -484,6 +510,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(who_is_revoked_goes_and_stays_away),
+		cmocka_unit_test(an_expelled_caller_hears_that_the_node_is_not_ready),
 		cmocka_unit_test(many_at_a_time_are_judged_together),
 		cmocka_unit_test(what_it_said_of_others_goes_with_it),
 		cmocka_unit_test(one_that_is_unknown_is_refused_when_it_comes),
