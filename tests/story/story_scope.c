@@ -522,6 +522,39 @@ static void a_seed_that_missed_a_widening_stops_no_newcomer(void **state)
 	}
 }
 
+/* At the crash, host 0 has stored the narrower scope, but no tombstone yet. */
+static void a_restart_revives_no_expelled_host(void **state)
+{
+	(void)state;
+	for (int has_crash = 0; has_crash <= 1; has_crash++) {
+		struct cluster *c = story_new(3, 5790);
+		const uint32_t site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+		const struct kith_mid *absent = &c->nodes[ABSENT].mid;
+		struct kith_member m;
+
+		cluster_admit(c, ABSENT, site);
+		cluster_join_all(c);
+		cluster_run(c, 2 * S); /* a later record needs a later second */
+		cluster_keep(c, 0);
+		cluster_power_off(c, ABSENT);
+		c->nodes[ABSENT].is_revoked = true;
+		restate(c, CLUSTER_ROOT, site, "b*", KITH_VOUCH_REVOKES);
+		if (has_crash) {
+			assert_int_equal(kith_node_member(cluster_node(c, 0), absent, &m), 0);
+			cluster_keep(c, 0);
+			cluster_restart(c, 0);
+		}
+		cluster_run(c, 5 * S);
+		assert_int_equal(kith_node_member(cluster_node(c, 0), absent, &m), KITH_ENOTFOUND);
+		restate(c, CLUSTER_ROOT, site, "n*", KITH_VOUCH_REVOKES);
+		cluster_run(c, 2 * S);
+		cluster_keep(c, 0);
+		cluster_restart(c, 0);
+		assert_int_equal(kith_node_member(cluster_node(c, 0), absent, &m), KITH_ENOTFOUND);
+		cluster_free(&c);
+	}
+}
+
 static void the_paths_of_other_delegates_hide_no_retirement(void **state)
 {
 	struct cluster *c = story_new(3, 5760);
@@ -581,6 +614,7 @@ int main(void)
 		cmocka_unit_test(a_host_learns_that_it_is_outside_the_scope),
 		cmocka_unit_test(the_sync_of_an_expelled_newcomer_is_no_join),
 		cmocka_unit_test(a_seed_that_missed_a_widening_stops_no_newcomer),
+		cmocka_unit_test(a_restart_revives_no_expelled_host),
 		cmocka_unit_test(the_paths_of_other_delegates_hide_no_retirement),
 		cmocka_unit_test(a_host_learns_that_the_heir_removed_its_path),
 	};

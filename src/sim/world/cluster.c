@@ -309,11 +309,12 @@ static size_t give_all_back(struct cluster *c, uint32_t i)
 	for (k = n->kept_count; k-- > 0;) {
 		const struct kith_bytes entry = {n->kept[k].bytes, n->kept[k].len};
 		const int err = kith_node_restore(n->node, cluster_clock(c, i), entry);
+		const bool may_load = err == KITH_ECERT || err == KITH_ESCOPE || err == KITH_ENOTFOUND;
 
 		CLUSTER_CHECK(c, err == 0 || err == KITH_EREPLAY || err == KITH_EEXPIRED ||
-				      err == KITH_EREVOKED || err == KITH_ECERT || err == KITH_ENOTFOUND,
+				      err == KITH_EREVOKED || may_load,
 			      "kith_node_restore: %s", kith_strerror(err));
-		waiting += err == KITH_ECERT || err == KITH_ENOTFOUND ? 1 : 0;
+		waiting += may_load ? 1 : 0;
 	}
 	return waiting;
 }
