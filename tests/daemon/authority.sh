@@ -66,11 +66,17 @@ ask a authority vouch site-b --days 30 --authority "$root" 2>out
 check "its time can not be cut short" test $? -ne 0
 check "and the cure is told" grep -q 'retire it' out
 admits before.authority web-2 --zone b && installs web-2 web-2.join
-launch web-2
+start web-2
 check "what is outside is refused, whoever signs it" until_true logged a 'packets\.dropped.*outside their authority.s scope'
-check "and the host itself stops" until_true logged web-2 'daemon\.stop.*this host is revoked'
+check "and the host itself is told" until_true logged web-2 'seed\.failed.*does not trust this host'
 check "it is no member" sees_nobody a web-2
 check "who is inside stays one" sees a alive web-1
+check "a scope is widened" ask a authority vouch site-b --name 'web-*' --authority "$root"
+check "and the waiting newcomer joins" until_true ask web-2 wait ready --for 0s
+stop web-2
+check "a scope expels a member that is off" ask a authority vouch site-b --name web-1 --expel --authority "$root"
+launch web-2
+check "which stops on its return" until_true logged web-2 'daemon\.stop.*this host is revoked'
 end_of web-2
 
 ask a authority retire "$(id_of configured)" --expel --authority site-b.authority 2>out
