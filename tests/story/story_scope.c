@@ -578,6 +578,37 @@ static void the_paths_of_other_delegates_hide_no_retirement(void **state)
 	exits_on_its_return(c);
 }
 
+static void keep_at_exit(void *ctx, struct cluster_node *n, const struct kith_event *e)
+{
+	if (e->kind == KITH_EVENT_REVOKED && n->index == ABSENT)
+		cluster_keep(ctx, ABSENT);
+}
+
+/* Each start waits for the heir again, and a socket unit starts the host at every lookup. */
+static void an_expelled_host_restarts_unready(void **state)
+{
+	struct cluster *c = story_new(3, 5800);
+	const uint32_t heir = cluster_authority_add(c, "heir", "*", CLUSTER_ROOT);
+
+	(void)state;
+	cluster_admit(c, 0, heir);
+	cluster_admit(c, 1, heir);
+	cluster_join_all(c);
+	cluster_run(c, 5 * S);
+	kith_node_set_ready(cluster_node(c, ABSENT), KITH_READY_YES);
+	c->on_event = keep_at_exit;
+	c->on_event_ctx = c;
+	assert_int_equal(cluster_retire(c, 0, CLUSTER_ROOT, CLUSTER_ROOT, heir), 0);
+	cluster_wait(c, 90 * S, has_exited, NULL, "the expelled host has exited");
+	cluster_run(c, 70 * S); /* the members' wait for an heir's records ends */
+	for (int start = 0; start < 2; start++) {
+		cluster_start(c, ABSENT);
+		cluster_join(c, ABSENT, 0);
+		cluster_wait(c, 10 * S, has_exited_without_a_join, NULL, "it has exited again");
+	}
+	cluster_free(&c);
+}
+
 /* The members then know only the retired path to the host's ticket. */
 static void a_host_learns_that_the_heir_removed_its_path(void **state)
 {
@@ -615,6 +646,7 @@ int main(void)
 		cmocka_unit_test(the_sync_of_an_expelled_newcomer_is_no_join),
 		cmocka_unit_test(a_seed_that_missed_a_widening_stops_no_newcomer),
 		cmocka_unit_test(a_restart_revives_no_expelled_host),
+		cmocka_unit_test(an_expelled_host_restarts_unready),
 		cmocka_unit_test(the_paths_of_other_delegates_hide_no_retirement),
 		cmocka_unit_test(a_host_learns_that_the_heir_removed_its_path),
 	};

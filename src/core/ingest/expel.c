@@ -151,7 +151,7 @@ static void expel_self(struct kith_node *n, const struct kith_mid *by)
 {
 	struct kith_event e = {.kind = KITH_EVENT_REVOKED, .mid = n->own->secrets->identity.mid, .by = *by};
 
-	n->own->is_over = true;
+	n->own->is_over = n->expulsions->is_self_out = true;
 	kith_period_stop(n);
 	kith_join_stop(n);
 	kith_trace(n, "revoked", n->own->peer, NULL);

@@ -21,6 +21,7 @@ struct kith_node;
 
 struct kith_expulsions {
 	bool is_due;
+	bool is_self_out;   /* this node is expelled */
 	bool has_verdict;   /* a member that expelled this node has sent all records about its paths */
 	kith_us verdict_at; /* when that last happened */
 	kith_us judged; /* when all were last */

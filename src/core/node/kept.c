@@ -51,10 +51,14 @@ static uint32_t unix_s(const struct kith_node *n, kith_us at)
 static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		       const struct kith_mid *mid, enum kith_status status, uint8_t flags, kith_us since)
 {
-	if (n->partners->ready == KITH_READY_YES)
+	const bool is_expelled = n->expulsions->is_self_out;
+
+	/* The next start may wait for an heir again, and must not give frozen answers meanwhile. */
+	if (!is_expelled && n->partners->ready == KITH_READY_YES)
 		flags |= FLAG_READY;
-	else if (!n->partners->is_informed)
+	else if (is_expelled || !n->partners->is_informed)
 		flags |= FLAG_UNINFORMED;
+	n->kept->has_marked_expulsion = is_expelled;
 	n->kept->marked = kith_now_unix_s(n);
 	kith_wr_init(w, n->kept->entry, sizeof(n->kept->entry));
 	kith_wr_u8(w, VERSION);
@@ -176,6 +180,7 @@ static bool is_mark_due(const struct kith_node *n)
 	const kith_us answered_at = n->probes->answered_on_port;
 
 	return n->kept->marked != kith_now_unix_s(n) || n->lost->is_changed ||
+	       n->kept->has_marked_expulsion != n->expulsions->is_self_out ||
 	       (answered_at != KITH_NEVER && answered_at != n->kept->marked_answer_at);
 }
 

@@ -9,7 +9,8 @@
  *	0 ver=1 | 1 kind | 2 status | 3 flags | 4 written u32 | 8 answered u32 | 12 since u32 |
  *	16 mid[16] | 32 body ... | len-16 mac[16]        times in unix seconds, 0 = never
  *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
- *	flag 1: the host was ready (kith_node_set_ready()); flag 2: it was neither ready nor informed
+ *	flag 1: the host was ready (kith_node_set_ready()); flag 2: it was neither ready nor informed,
+ *	or it was expelled
  *	flag 3: the member is restarting and silent
  *	`since` of a mark: the last answer from a member on this node's port
  *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
@@ -39,6 +40,7 @@ struct kith_kept {
 	uint32_t marked; /* unix seconds of the last entry handed out */
 	uint32_t newest; /* `written` of the newest entry restored; 0: none */
 	kith_us marked_answer_at; /* the `since` of the last mark handed out */
+	bool has_marked_expulsion; /* an entry was handed out after this node was expelled */
 	bool has_mark;   /* a mark was restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };
