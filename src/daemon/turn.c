@@ -68,13 +68,30 @@ static void drain_node(struct kith_daemon *d)
 	}
 }
 
-/* kith init writes an identity without seeds, and kith join --first leaves a mark. */
+/* Seeds of a former cluster may refuse a new first host, but that host is a seed itself. */
+static bool is_refused_newcomer(const struct kith_node *node)
+{
+	bool is_refused = false;
+	struct kith_seed seed;
+
+	for (uint32_t cursor = 0; kith_node_seeds(node, &cursor, &seed);) {
+		if (seed.tried && seed.result == KITH_SEED_SELF)
+			return false;
+		is_refused |= seed.tried && (seed.result == KITH_SEED_CLOSED ||
+					     seed.result == KITH_SEED_UNTRUSTED);
+	}
+	return is_refused;
+}
+
+/* kith init writes an identity without seeds. kith join --first leaves a mark, which is wrong if the
+ * signing log was incomplete. */
 static bool is_first_host(const struct kith_daemon *d)
 {
 	struct kith_member self;
 
 	kith_node_self(d->host.node, &self);
-	return (d->id.seed_count == 0 || kith_state_is_first(d->state.path)) &&
+	return (d->id.seed_count == 0 ||
+		(kith_state_is_first(d->state.path) && !is_refused_newcomer(d->host.node))) &&
 	       !kith_member_is_of_ticket(d->host.node, &self);
 }
 

@@ -120,6 +120,19 @@ def first_host(lab):
     expect("a retired renewer is replaced", admit, 0, "renewer installed")
 
 
+def lost_log():
+    admit, is_first = "kith admit late --ssh two -a copy/prod.authority", "test -e /var/lib/kith/first-host"
+    on("admin", f"mkdir copy; cp -p prod.authority copy && KITH_VIA=one {admit} && rm copy/prod.issued")
+    check("without a log, a member at KITH_VIA shows that a newcomer is not the first host",
+          shells["two"].run(is_first)[0] == 1)
+    reinstall("two")
+    on("admin", "kith authority seeds $(kith authority seeds | head -n 1) -a copy/prod.authority")
+    change_key("one", "admin")
+    expect("a supposed first host that its seed refuses is not ready", f"{admit} -t 3s", 6,
+           "has not synchronised")
+    on("two", is_first)
+
+
 def interruptions():
     for number, step in enumerate(STEPS):
         reinstall("two")
@@ -354,6 +367,7 @@ def over_ssh(lab):
     try:
         set_up(lab, Path(lab.directory.name, "ssh"))
         first_host(lab)
+        lost_log()
         interruptions()
         older_host()
         keys_and_seeds(lab)

@@ -16,10 +16,11 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { STEP_MS = 60000 };
+enum { STEP_MS = 60000, OTHER_MEMBER_MS = 5000 };
 
 struct admission {
 	struct kith_cli *c;
+	const struct kith_args *args;
 	const struct kith_authority_file *authority;
 	struct kith_admit *m;
 	struct kith_ssh ssh;
@@ -196,15 +197,37 @@ static const char *find_defect(const struct admission *x)
 	return NULL;
 }
 
-/* A lost log makes a later host look like the first. That host still asks its seeds before it is
- * ready. */
+/* Asks the kithd of KITH_VIA, or else this host's, whether it trusts the authority. */
+static bool has_running_member(const struct admission *x)
+{
+	struct kith_cli other = *x->c;
+	struct kith_ssh ssh;
+	char id[KITH_ID_TEXT];
+	struct kith_reply r;
+	bool is_trusted;
+
+	kith_hex_write(x->chain.own.b, sizeof(x->chain.own.b), id);
+	kith_reply_init(&r);
+	other.json = false;
+	other.timeout_ms = OTHER_MEMBER_MS;
+	is_trusted = kith_ssh_open_default(&other, x->args, &ssh) == KITH_EXIT_YES &&
+		     kith_vouch_ask(&other, NULL, &r) == KITH_EXIT_YES &&
+		     kith_vouch_find(&r, id).tree != NULL;
+	kith_ssh_close(&other);
+	kith_reply_fini(&r);
+	return is_trusted;
+}
+
+/* A lost log makes a later host look like the first. If no member can be asked either, that host
+ * still asks its seeds before it is ready. */
 static bool is_first_host(const struct admission *x)
 {
 	for (size_t i = 0; i < x->log.count; i++)
 		if (x->log.all[i].kind == KITH_SIGNED_HOST &&
 		    strcmp(x->log.all[i].cert.name, x->m->name) != 0)
 			return false;
-	return !x->is_member && x->authority->vouching_count == 0;
+	return !x->is_member && x->authority->vouching_count == 0 &&
+	       (x->host.len > 0 || !has_running_member(x));
 }
 
 /* The file of a retired authority often stays beside its heir's, and would expel the host. */
@@ -576,6 +599,7 @@ enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_args *a,
 	if (x == NULL)
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot admit %s", m->name);
 	x->c = c;
+	x->args = a;
 	x->authority = authority;
 	x->m = m;
 	x->ssh = (struct kith_ssh){

@@ -17,7 +17,6 @@
 #include "cli/host/ssh.h"
 #include "seal/hash.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static const struct kith_flag kith_admit_flags[] = {
@@ -99,13 +98,10 @@ static enum kith_exit check_file(struct kith_cli *c, const struct kith_authority
 static enum kith_exit check_key(struct kith_cli *c, const struct kith_args *a,
 				const struct kith_authority_file *authority, const struct kith_admit *m)
 {
-	struct kith_ssh ssh = {.flag = "KITH_VIA", .login = getenv("KITH_VIA"), .never_prompts = true};
 	struct kith_cli remote = *c;
+	struct kith_ssh ssh;
 
-	if (ssh.login == NULL || *ssh.login == '\0' || kith_args_has(a, "socket"))
-		return check_file(c, authority, m);
-	remote.timeout_given = true;
-	if (kith_ssh_open(&remote, &ssh) != KITH_EXIT_YES)
+	if (kith_ssh_open_default(&remote, a, &ssh) != KITH_EXIT_YES)
 		kith_cli_say(c, "warning: the cluster key is unchecked: %s", remote.failure.message);
 	else if (check_file(&remote, authority, m) != KITH_EXIT_YES)
 		c->failure = remote.failure;
