@@ -223,6 +223,7 @@ static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct ki
 	log_hints(d, &hints);
 	if (code != 0)
 		return code;
+	d->was_expelled = kith_state_is_revoked(d->state.path);
 	kith_state_mark_revoked(&d->state, false); /* a new certificate may have ended the revocation */
 	code = make_parts(d, setup, r);
 	if (code == 0)

@@ -141,6 +141,7 @@ struct kith_daemon {
 	struct kith_network_problems network_problems;
 	int certificate_steps;                /* warnings of its end that were given (tick.c) */
 	bool is_clock_trusted;
+	bool was_expelled;                    /* the previous process stopped for that reason */
 	int64_t boot_unix_ms; /* by the wall clock that the node last got */
 	bool owes_ready;                      /* the service manager missed the end of a reload */
 

@@ -102,6 +102,7 @@ static void update_readiness(struct kith_daemon *d)
 	if (kith_is_ready(&d->directory.readiness))
 		return;
 	in.is_first_host = is_first_host(d);
+	in.was_expelled = d->was_expelled;
 	in.has_unresolved_seed = kith_seeder_unresolved(d->seeder) != NULL;
 	in.is_listed_unsigned = d->directory.local != NULL;
 	if (!kith_app_update_readiness(&d->app, kith_control_time(), in))

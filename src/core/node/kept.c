@@ -344,7 +344,7 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 /* A member's newest entry does not load. A tombstone that covers no record hides the older ones.
  * - An expired entry could look recent to the next start, so its tombstone is saved.
  * - Any other may lack only a delegation, and loads when the host offers it again.
- * - If one outside its scope does not, its tombstone is saved too: a later scope may be wider. */
+ * - If an expelled one does not, its tombstone is saved too: a later delegation may cover it. */
 static int refuse_member(struct kith_node *n, const struct head *h, uint32_t expires, int error)
 {
 	struct kith_tomb *t;
@@ -353,7 +353,7 @@ static int refuse_member(struct kith_node *n, const struct head *h, uint32_t exp
 	t = kith_tomb_find(n, &h->mid);
 	if (t != NULL && error != KITH_EEXPIRED) {
 		t->awaited_entry = h->id;
-		t->is_kept = error != KITH_ESCOPE;
+		t->is_kept = error == KITH_ECERT;
 	}
 	return error;
 }

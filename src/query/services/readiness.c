@@ -9,6 +9,7 @@ static const char starting[] = NOT_READY "it is still starting";
 static const char no_member[] = NOT_READY "it has not synchronised with any member yet";
 static const char old_snapshot[] =
 	NOT_READY "its snapshot is too old, and it has not synchronised with any member yet";
+static const char expelled[] = NOT_READY "it was expelled, and no member has accepted it since";
 static const char only_newcomers[] = NOT_READY "it has reached only hosts that are joining too";
 static const char learning[] = NOT_READY "it has not finished synchronising with a ready member";
 
@@ -73,7 +74,7 @@ static kith_us cold_start_at(const struct kith_readiness *r, const struct kith_n
 	const bool has_asked_all = v->joined && !in.has_unresolved_seed && !has_pending_seed(node);
 	const bool is_only_seed = !in.has_unresolved_seed && !has_other_seed(node);
 
-	if (!has_synced && !in.is_first_host && !is_only_seed)
+	if (!has_synced && (in.was_expelled || (!in.is_first_host && !is_only_seed)))
 		return KITH_NEVER;
 	if (v->learning)
 		return (has_synced ? r->synced_at : r->began_at) + KITH_READY_LEARNING_US;
@@ -101,6 +102,8 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 		return learning;
 	if (r->synced_at != KITH_NEVER)
 		return only_newcomers;
+	if (in.was_expelled)
+		return expelled;
 	return r->has_old_snapshot ? old_snapshot : no_member;
 }
 

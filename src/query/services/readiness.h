@@ -31,6 +31,7 @@ struct kith_readiness {
 /* Facts that only the daemon has. */
 struct kith_readiness_inputs {
 	bool is_first_host;	  /* it created the cluster */
+	bool was_expelled;	  /* its previous process stopped for that reason */
 	bool has_unresolved_seed; /* a seed name has never had an address */
 	bool is_listed_unsigned;  /* see kith_directory_list_unsigned() */
 };

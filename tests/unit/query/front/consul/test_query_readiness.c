@@ -124,6 +124,17 @@ static void so_does_a_first_host_that_remembers_members(void **state)
 	assert_true(is_ready_after(1));
 }
 
+static void an_expelled_first_host_is_never_ready_alone(void **state)
+{
+	(void)state;
+	node->seeds[0].result = KITH_SEED_SELF;
+	node->view.joined = inputs.is_first_host = inputs.was_expelled = true;
+	assert_false(is_ready_after(86400 * KITH_SECOND));
+	assert_non_null(strstr(readiness->cause, "expelled"));
+	node->view.informed = true;
+	assert_true(is_ready_after(0));
+}
+
 static void a_listed_seed_must_finish_its_sync(void **state)
 {
 	(void)state;
@@ -264,6 +275,7 @@ int main(void)
 		TEST(the_first_host_is_ready_at_once),
 		TEST(a_later_host_whose_seed_led_to_itself_waits_for_members),
 		TEST(so_does_a_first_host_that_remembers_members),
+		TEST(an_expelled_first_host_is_never_ready_alone),
 		TEST(a_listed_seed_must_finish_its_sync),
 		TEST(a_ready_member_rules_out_a_cold_start),
 		TEST(the_first_host_waits_briefly_for_others),
