@@ -121,12 +121,15 @@ def first_host(lab):
 
 
 def lost_log():
-    admit, is_first = "kith admit late --ssh two -a copy/prod.authority", "test -e /var/lib/kith/first-host"
-    on("admin", f"mkdir copy; cp -p prod.authority copy && KITH_VIA=one {admit} && rm copy/prod.issued")
-    check("without a log, a member at KITH_VIA shows that a newcomer is not the first host",
-          shells["two"].run(is_first)[0] == 1)
-    reinstall("two")
-    on("admin", "kith authority seeds $(kith authority seeds | head -n 1) -a copy/prod.authority")
+    admit, is_first = "kith admit late --ssh two -a bare/prod.authority", "test -e /var/lib/kith/first-host"
+    on("admin", "mkdir bare; cp -p prod.authority bare")
+    for fault in ("", "FAULT='case $* in *two*remote*) exit 2; esac; exec \"$@\"'"):
+        on("admin", f"KITH_VIA=one {fault} {admit} && rm bare/prod.issued")
+        check(f"without a log, KITH_VIA shows that {'an older' if fault else 'a'} newcomer is not the first",
+              shells["two"].run(is_first)[0] == 1)
+        on("two", "kith wait ready")
+        reinstall("two")
+    on("admin", "kith authority seeds $(kith authority seeds | head -n 1) -a bare/prod.authority")
     change_key("one", "admin")
     expect("a supposed first host that its seed refuses is not ready", f"{admit} -t 3s", 6,
            "has not synchronised")

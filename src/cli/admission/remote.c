@@ -204,11 +204,14 @@ static bool has_running_member(const struct admission *x)
 	struct kith_ssh ssh;
 	char id[KITH_ID_TEXT];
 	struct kith_reply r;
+	struct kith_mid own;
 	bool is_trusted;
 
-	kith_hex_write(x->chain.own.b, sizeof(x->chain.own.b), id);
-	kith_reply_init(&r);
 	other.json = false;
+	if (kith_admit_authority_id(&other, x->authority, &own) != KITH_EXIT_YES)
+		return false;
+	kith_hex_write(own.b, sizeof(own.b), id);
+	kith_reply_init(&r);
 	other.timeout_ms = OTHER_MEMBER_MS;
 	is_trusted = kith_ssh_open_default(&other, x->args, &ssh) == KITH_EXIT_YES &&
 		     kith_vouch_ask(&other, NULL, &r) == KITH_EXIT_YES &&
@@ -219,7 +222,7 @@ static bool has_running_member(const struct admission *x)
 }
 
 /* A lost log makes a later host look like the first. If no member can be asked either, that host
- * still asks its seeds before it is ready. */
+ * still asks its seeds before it is ready. A host with a certificate may be the one at KITH_VIA. */
 static bool is_first_host(const struct admission *x)
 {
 	for (size_t i = 0; i < x->log.count; i++)

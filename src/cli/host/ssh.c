@@ -373,7 +373,8 @@ enum kith_exit kith_ssh_open(struct kith_cli *c, struct kith_ssh *s)
 enum kith_exit kith_ssh_open_default(struct kith_cli *c, const struct kith_args *a,
 				     struct kith_ssh *s)
 {
-	*s = (struct kith_ssh){.flag = "KITH_VIA", .login = getenv("KITH_VIA"), .never_prompts = true};
+	*s = (struct kith_ssh){
+		.flag = "KITH_VIA", .login = getenv("KITH_VIA"), .never_prompts = true};
 	c->via = NULL;
 	if (s->login == NULL || *s->login == '\0' || kith_args_has(a, "socket"))
 		return KITH_EXIT_YES;

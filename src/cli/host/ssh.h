@@ -42,8 +42,8 @@ struct kith_ssh {
 /* Logs in and sets c->via, so that calls reach the host's kithd. Close it in any case.
  * UNREACHABLE: ssh failed. REFUSED: the host refuses to run kith as root. */
 enum kith_exit kith_ssh_open(struct kith_cli *c, struct kith_ssh *s);
-/* The same for a verb that can do without kithd: logs in to KITH_VIA within c->timeout_ms, and asks no
- * question. Without that variable, or with --socket, calls go to the local kithd. */
+/* The same for a verb that can do without kithd: logs in to KITH_VIA within c->timeout_ms, and
+ * asks no question. Without that variable, or with --socket, calls go to the local kithd. */
 enum kith_exit kith_ssh_open_default(struct kith_cli *c, const struct kith_args *a,
 				     struct kith_ssh *s);
 void kith_ssh_close(struct kith_cli *c);
