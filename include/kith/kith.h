@@ -299,8 +299,8 @@ KITH_API void kith_node_keep_all(struct kith_node *n);
  * than reap_after (ten minutes for a ticket's host), or its record has expired; only its address is used;
  * of a service: others last answered an hour ago. The next save should then replace all entries.
  * KITH_ECERT, KITH_ESCOPE, KITH_EREVOKED: its authority does not count, or only through an entry that comes
- * later; KITH_ENOTFOUND: the service of a member that is not known, or comes later: give these again when all
- * have been. KITH_EAUTH, KITH_EMALFORMED: it is not as it was given out, or was given out by another
+ * later; KITH_ENOTFOUND: the service of a member that is not known, or comes later: give these again when
+ * all have been. KITH_EAUTH, KITH_EMALFORMED: it is not as it was given out, or was given out by another
  * identity. KITH_EFULL, KITH_ENOMEM, KITH_ESTATE. */
 KITH_API KITH_MUST_USE int kith_node_restore(struct kith_node *n, kith_us now,
 					     struct kith_bytes entry);

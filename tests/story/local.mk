@@ -4,7 +4,7 @@
 #
 #	quick_programs += %D%/story_join
 
-EXTRA_DIST += %D%/story.h
+EXTRA_DIST += %D%/annex.h %D%/story.h
 
 quick_programs += %D%/story_network
 quick_programs += %D%/story_links
@@ -35,6 +35,7 @@ slow_programs += %D%/story_deleted
 slow_programs += %D%/story_events
 slow_programs += %D%/story_fetch
 slow_programs += %D%/story_join
+slow_programs += %D%/story_expelled
 slow_programs += %D%/story_kept
 slow_programs += %D%/story_keys
 slow_programs += %D%/story_loss
