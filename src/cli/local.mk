@@ -27,6 +27,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/delivery.h \
 	%D%/admission/file_failure.c \
 	%D%/admission/file_failure.h \
+	%D%/admission/first_host.c \
+	%D%/admission/first_host.h \
 	%D%/admission/former.c \
 	%D%/admission/former.h \
 	%D%/admission/impact.c \

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/admission/chain.h"
 #include "cli/admission/current_scope.h"
+#include "cli/admission/first_host.h"
 #include "cli/admission/former.h"
 #include "cli/admission/renewer_new.h"
 #include "cli/admission/scripted.h"
@@ -16,7 +17,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { STEP_MS = 60000, OTHER_MEMBER_MS = 5000 };
+enum { STEP_MS = 60000 };
 
 struct admission {
 	struct kith_cli *c;
@@ -197,40 +198,13 @@ static const char *find_defect(const struct admission *x)
 	return NULL;
 }
 
-/* Asks the kithd of KITH_VIA, or else this host's, whether it trusts the authority. */
-static bool has_running_member(const struct admission *x)
-{
-	struct kith_cli other = *x->c;
-	struct kith_ssh ssh;
-	char id[KITH_ID_TEXT];
-	struct kith_reply r;
-	struct kith_mid own;
-	bool is_trusted;
-
-	other.json = false;
-	if (kith_admit_authority_id(&other, x->authority, &own) != KITH_EXIT_YES)
-		return false;
-	kith_hex_write(own.b, sizeof(own.b), id);
-	kith_reply_init(&r);
-	other.timeout_ms = OTHER_MEMBER_MS;
-	is_trusted = kith_ssh_open_default(&other, x->args, &ssh) == KITH_EXIT_YES &&
-		     kith_vouch_ask(&other, NULL, &r) == KITH_EXIT_YES &&
-		     kith_vouch_find(&r, id).tree != NULL;
-	kith_ssh_close(&other);
-	kith_reply_fini(&r);
-	return is_trusted;
-}
-
-/* A lost log makes a later host look like the first. If no member can be asked either, that host
- * still asks its seeds before it is ready. A host with a certificate may be the one at KITH_VIA. */
+/* If the log is lost and no member can be asked, a later host looks like the first; it still asks
+ * its seeds before it is ready. A host with a certificate may be the one at KITH_VIA. */
 static bool is_first_host(const struct admission *x)
 {
-	for (size_t i = 0; i < x->log.count; i++)
-		if (x->log.all[i].kind == KITH_SIGNED_HOST &&
-		    strcmp(x->log.all[i].cert.name, x->m->name) != 0)
-			return false;
 	return !x->is_member && x->authority->vouching_count == 0 &&
-	       (x->host.len > 0 || !has_running_member(x));
+	       !kith_first_host_log_has_other(&x->log, x->m->name) &&
+	       (x->host.len > 0 || !kith_first_host_has_member(x->c, x->args, x->authority));
 }
 
 /* The file of a retired authority often stays beside its heir's, and would expel the host. */
