@@ -5,6 +5,7 @@
 
 #include "agent/events.h"
 #include "agent/follow.h"
+#include "agent/forget.h"
 #include "agent/pick.h"
 #include "agent/poller.h"
 #include "host/netwatch.h"
@@ -45,6 +46,7 @@ struct kith_agent {
 	struct kith_renewal_store renewal;
 	struct kith_rotation_store rotation;
 	struct kith_snapshot snapshot;
+	struct kith_agent_forget forget;
 	uint32_t epoch; /* the last one that the node asked to store */
 	uint64_t epoch_token;
 	kith_us epoch_due; /* the retry after a failed write */

@@ -12,6 +12,8 @@ libkith_agent_la_SOURCES = \
 	%D%/events.h \
 	%D%/follow.c \
 	%D%/follow.h \
+	%D%/forget.c \
+	%D%/forget.h \
 	%D%/fork.c \
 	%D%/fork.h \
 	%D%/lookup.c \

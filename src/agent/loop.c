@@ -164,6 +164,7 @@ static void on_event(struct kith_agent *a, const struct kith_event *e)
 	kith_netwatch_event(a->netwatch, e);
 	if (kith_snapshot_is_affected(&a->snapshot, e))
 		kith_snapshot_changed(&a->snapshot);
+	a->forget.has_new_failure |= e->kind == KITH_EVENT_FAILED || e->kind == KITH_EVENT_LEFT;
 	if (e->kind == KITH_EVENT_RENEWED)
 		kith_renewal_store(&a->renewal, a->join_path);
 	else if (e->kind == KITH_EVENT_REVOKED && is_self(a, &e->mid))
@@ -251,6 +252,11 @@ static kith_us tick(struct kith_agent *a)
 	kith_node_tick(a->node, kith_clock_now());
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
+	if (kith_agent_forget_tick(&a->forget, a->node, kith_clock_now())) {
+		while (kith_node_next(a->node, &out))
+			kith_agent_output(a, &out);
+		a->snapshot.due = now; /* after a crash, no peer could correct the snapshot */
+	}
 	if (a->epoch_due <= now) {
 		a->epoch_due = KITH_NEVER;
 		kith_saver_epoch(a->saver, a->epoch, a->epoch_token);

@@ -212,6 +212,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/meta.h \
 	%D%/services/failover.c \
 	%D%/services/failover.h \
+	%D%/services/forget.h \
 	%D%/services/review.c \
 	%D%/services/review.h \
 	%D%/services/routing.c \

@@ -54,6 +54,19 @@ def ipv6_only(lab):
     wait_for(lambda: "h1 failed" in agent.log_tail(), BOUND_S, "it detects a crash")
 
 
+def forgotten_everywhere(lab):
+    daemon, agent, lost = lab.hosts
+    lab.admit(lab.hosts)
+    start(daemon)
+    start(lost)
+    start_member(lab, agent)
+    wait_for(lambda: "h3 joined" in agent.log_tail(), BOUND_S, "the agent lists a third host")
+    lost.kill()
+    daemon.kith("wait", "member h3 failed")
+    daemon.kith("forget", "h3", "--everywhere")
+    wait_for(lambda: "h3 reaped" in agent.log_tail(), BOUND_S, "it forgets that host on request")
+
+
 def a_floating_address(lab):
     daemon, agent = lab.hosts
     lab.admit(lab.hosts, ["10.5.0.1"])
@@ -79,5 +92,6 @@ def a_floating_address(lab):
 if Path(BUILD, ".libs/libkith.so").exists():
     run(scene([late_seed_name], hosts=2, families="4", cluster=False),
         scene([a_floating_address], hosts=2, families="4", cluster=False),
+        scene([forgotten_everywhere], hosts=3, families="4", cluster=False),
         scene([ipv6_only], hosts=2, families="6", cluster=False))
 print("1..0 # SKIP by design: no shared library was built")

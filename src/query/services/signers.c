@@ -75,18 +75,6 @@ static bool is_pool(const struct kith_node *node, const uint8_t *id)
 	return found;
 }
 
-/* Any delegation that is no ticket counts: a delegate could publish another's key as a ticket. */
-bool kith_signer_is_ticket(const struct kith_node *node, const uint8_t signer[16])
-{
-	struct kith_authority a;
-
-	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);)
-		if (memcmp(a.id, signer, sizeof(a.id)) == 0 &&
-		    (a.scope.flags & KITH_VOUCH_TICKET) == 0)
-			return false;
-	return true;
-}
-
 bool kith_signer_acts_for(const struct kith_node *node, const uint8_t signer[16],
 			  const uint8_t principal[16])
 {

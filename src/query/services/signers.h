@@ -4,9 +4,22 @@
 #define KITH_QUERY_SIGNERS_H
 
 #include <kith/kith.h>
+#include <string.h>
 
-/* Returns true for a ticket, a pool or an unknown key: their hosts choose their own names. */
-bool kith_signer_is_ticket(const struct kith_node *node, const uint8_t signer[16]);
+/* Returns true for a ticket, a pool or an unknown key: their hosts choose their own names.
+ * Any delegation that is no ticket counts: a delegate could publish another's key as a ticket.
+ * It is inline, because the agent uses it and does not link this module. */
+static inline bool kith_signer_is_ticket(const struct kith_node *node, const uint8_t signer[16])
+{
+	struct kith_authority a;
+
+	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);)
+		if (memcmp(a.id, signer, sizeof(a.id)) == 0 &&
+		    (a.scope.flags & KITH_VOUCH_TICKET) == 0)
+			return false;
+	return true;
+}
+
 /* Returns whether the key is known, and retired on every path. An expired key becomes unknown. */
 bool kith_signer_is_retired(const struct kith_node *node, const uint8_t signer[16]);
 /* Returns whether `signer` is `principal`, or its renewer, or a ticket of that pool. */

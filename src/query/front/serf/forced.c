@@ -94,8 +94,7 @@ void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
 	    kith_forget_event_allowed(s->app->host.node, e->certificate->issuer,
 				      kith_forced_at(s, i)))
 		prune(s, i);
-	if (kith_node_member(s->app->host.node, &f.mid, &m) != 0 || m.epoch != f.epoch ||
-	    m.seq > f.seq)
+	if (!kith_forget_event_member(s->app->host.node, &f, &m))
 		return;
 	if (!kith_forget_event_allowed(s->app->host.node, e->certificate->issuer, &m)) {
 		kith_sending_log(s->app, KITH_RPC_WARN,
