@@ -164,6 +164,45 @@ static void a_restart_revives_no_expelled_host(void **state)
 	}
 }
 
+/* Host 1 is down for both changes. The expelled host is off, or else cut off and unaware. */
+static void a_member_that_missed_an_expulsion_spreads_no_record(void **state)
+{
+	(void)state;
+	for (int is_off = 0; is_off <= 1; is_off++) {
+		struct cluster_opts opts;
+		struct kith_member m;
+		struct cluster *c;
+		uint32_t site;
+
+		cluster_opts_init(&opts, cluster_seed(5810));
+		opts.watch = false; /* the checker takes every expulsion for permanent */
+		c = cluster_new(3, &opts);
+		site = cluster_authority_add(c, "site", "n*", CLUSTER_ROOT);
+		cluster_admit(c, ABSENT, site);
+		cluster_join_all(c);
+		cluster_run(c, 2 * S); /* a later record needs a later second */
+		cluster_keep(c, 1);
+		cluster_crash(c, 1);
+		(is_off ? cluster_power_off : cluster_cut_off)(c, ABSENT);
+		c->nodes[ABSENT].is_revoked = true;
+		restate(c, CLUSTER_ROOT, site, "b*", KITH_VOUCH_REVOKES);
+		cluster_run(c, 2 * S);
+		restate(c, CLUSTER_ROOT, site, "n*", KITH_VOUCH_REVOKES);
+		cluster_start(c, 1);
+		cluster_run(c, 20 * S);
+		assert_int_equal(kith_node_member(cluster_node(c, 0), &c->nodes[ABSENT].mid, &m),
+				 KITH_ENOTFOUND);
+		if (is_off)
+			cluster_start(c, ABSENT);
+		else
+			cluster_reconnect(c, ABSENT);
+		cluster_join(c, ABSENT, 0);
+		c->nodes[ABSENT].is_revoked = false;
+		cluster_wait_all_see_all(c, 30 * S);
+		cluster_free(&c);
+	}
+}
+
 static void the_paths_of_other_delegates_hide_no_retirement(void **state)
 {
 	struct cluster *c = story_new(3, 5760);
@@ -247,6 +286,7 @@ int main(void)
 		cmocka_unit_test(the_sync_of_an_expelled_newcomer_is_no_join),
 		cmocka_unit_test(a_seed_that_missed_a_widening_stops_no_newcomer),
 		cmocka_unit_test(a_restart_revives_no_expelled_host),
+		cmocka_unit_test(a_member_that_missed_an_expulsion_spreads_no_record),
 		cmocka_unit_test(the_paths_of_other_delegates_hide_no_retirement),
 		cmocka_unit_test(an_expelled_host_restarts_unready),
 		cmocka_unit_test(a_host_learns_that_the_heir_removed_its_path),

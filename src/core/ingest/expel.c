@@ -88,15 +88,17 @@ bool kith_expel_is_out(const struct kith_node *n, const struct kith_certificate 
 	       !waits_for_heir(n, cause);
 }
 
-/* The tombstone covers no record, so the member can return under a wider scope. It only hides the
- * member's entries in the snapshot, which would load again then. */
+/* The tombstone hides the member's entries in the snapshot, which a later delegation would let load.
+ * If that delegation may merely be late, as an heir's, the tombstone must not block the record. */
 static void forget(struct kith_node *n, struct kith_peer *p)
 {
 	const struct kith_mid mid = p->record->mid;
 	const uint32_t expires_s = p->record->expires;
+	const bool is_outside_scope = kith_trust_stands(n, &p->certificate->c, NULL) == KITH_ESCOPE;
 
 	kith_peer_reap(n, p);
-	kith_tomb_bury(n, &mid, 0, 0, expires_s);
+	if (!is_outside_scope)
+		kith_tomb_bury(n, &mid, 0, 0, expires_s);
 }
 
 static void forget_told(struct kith_node *n)
