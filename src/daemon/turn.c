@@ -97,15 +97,18 @@ static bool is_first_host(const struct kith_daemon *d)
 
 static void update_readiness(struct kith_daemon *d)
 {
+	const struct kith_rpc_time t = kith_control_time();
 	struct kith_readiness_inputs in;
 
+	kith_readiness_check_expiry(&d->directory.readiness, d->host.node, t.now, t.unix_ms / 1000,
+				    d->is_clock_trusted);
 	if (kith_is_ready(&d->directory.readiness))
 		return;
 	in.is_first_host = is_first_host(d);
 	in.was_expelled = d->was_expelled;
 	in.has_unresolved_seed = kith_seeder_unresolved(d->seeder) != NULL;
 	in.is_listed_unsigned = d->directory.local != NULL;
-	if (!kith_app_update_readiness(&d->app, kith_control_time(), in))
+	if (!kith_app_update_readiness(&d->app, t, in))
 		return;
 	kith_keep_ready(d);
 	kith_handover_serve(d->host.loop);

@@ -202,6 +202,8 @@ def expiry():
     check("why names the certificate", first.ask("why", "b")["verdict"] == "expired")
     check("so does the history", "certificate has expired" in first.kith("history", "b").stdout)
     check("and the expired host", "certificate_expired" in host.problems())
+    check("which stops giving its frozen answers",
+          until(lambda: "expired" in host.kith("services", "web", code=None).stderr, 120))
     host.stop()
     host.install(first.kith("renew", "b", "--file").stdout)
     host.start(first)

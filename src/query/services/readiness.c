@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/readiness.h"
 #include "base/addr.h"
+#include "base/lifetime.h"
 #include "base/time.h"
 
 #define NOT_READY "kithd is not ready: "
@@ -10,6 +11,8 @@ static const char no_member[] = NOT_READY "it has not synchronised with any memb
 static const char old_snapshot[] =
 	NOT_READY "its snapshot is too old, and it has not synchronised with any member yet";
 static const char expelled[] = NOT_READY "it was expelled, and no member has accepted it since";
+static const char dropped[] =
+	NOT_READY "its certificate has expired, so the members have dropped it";
 static const char only_newcomers[] = NOT_READY "it has reached only hosts that are joining too";
 static const char learning[] = NOT_READY "it has not finished synchronising with a ready member";
 
@@ -85,6 +88,11 @@ static kith_us cold_start_at(const struct kith_readiness *r, const struct kith_n
 	return has_synced ? r->synced_at + KITH_READY_SEEDS_US : r->began_at + KITH_READY_ALONE_US;
 }
 
+static bool knows_others(const struct kith_view *v)
+{
+	return v->alive + v->restarting + v->suspect + v->failed + v->left > 1;
+}
+
 static const char *find_cause(struct kith_readiness *r, const struct kith_node *node,
 			      struct kith_readiness_inputs in, kith_us now)
 {
@@ -93,8 +101,10 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	kith_node_view(node, &v);
 	if (!v.started && !in.is_listed_unsigned)
 		return starting;
+	if (r->is_dropped)
+		return dropped;
 	/* With a wrong clock, a sync ends although every record was refused. */
-	if (v.alive + v.restarting + v.suspect + v.failed + v.left > 1)
+	if (knows_others(&v))
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
 	if (v.informed || has_passed(r, cold_start_at(r, node, in, &v), now))
 		return NULL;
@@ -105,6 +115,29 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	if (in.was_expelled)
 		return expelled;
 	return r->has_old_snapshot ? old_snapshot : no_member;
+}
+
+void kith_readiness_check_expiry(struct kith_readiness *r, const struct kith_node *node,
+				 kith_us now, int64_t unix_s, bool is_clock_trusted)
+{
+	struct kith_member self;
+	struct kith_view v;
+
+	if (now - r->expiry_checked_at < KITH_SECOND)
+		return;
+	r->expiry_checked_at = now;
+	kith_node_self(node, &self);
+	kith_node_view(node, &v);
+	if (!is_clock_trusted)
+		unix_s -= v.clock_ahead_s;
+	if (!r->is_expired)
+		r->expired_at = now;
+	r->is_expired = (int64_t)self.certificate_not_after + KITH_RECORD_SLACK_S < unix_s;
+	r->is_dropped = r->is_expired &&
+			(r->is_dropped ||
+			 (knows_others(&v) && now - r->expired_at >= KITH_READY_EXPIRED_US));
+	if (r->is_dropped)
+		r->cause = dropped;
 }
 
 bool kith_readiness_update(struct kith_readiness *r, const struct kith_node *node,

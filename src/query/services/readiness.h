@@ -4,7 +4,8 @@
  * service. Until then every front end gives its temporary failure; see Readiness in kithd(8).
  *
  * The daemon calls kith_readiness_begin() once, and kith_readiness_update() in each turn.
- * A host that has become ready stays so: after a cut, its last view is the best answer.
+ * A host that has become ready stays so: after a cut, its last view is the best answer. Only the
+ * end of its certificate changes that, which kith_readiness_check_expiry() detects.
  */
 #ifndef KITH_QUERY_READINESS_H
 #define KITH_QUERY_READINESS_H
@@ -19,11 +20,15 @@
 #define KITH_READY_ALONE_US (12 * KITH_SECOND)
 /* A member that claims to be ready, but finishes no sync, delays a cold start at most this long. */
 #define KITH_READY_LEARNING_US (300 * KITH_SECOND)
+/* After a step of the wall clock, the members' time is known again within this long. */
+#define KITH_READY_EXPIRED_US (60 * KITH_SECOND)
 
 /* All zero is ready, which suits a directory without a daemon. */
 struct kith_readiness {
 	const char *cause; /* static; why the host is not ready, or NULL */
 	bool has_old_snapshot;
+	bool is_expired, is_dropped; /* its certificate is over; and has been for long enough */
+	kith_us expired_at, expiry_checked_at;
 	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
 	kith_us due;		     /* the next update that time alone calls for */
 };
@@ -43,6 +48,11 @@ static inline bool kith_is_ready(const struct kith_readiness *r)
 
 /* Call it after the node has restored its snapshot, and before it gets local services. */
 void kith_readiness_begin(struct kith_readiness *r, const struct kith_node *node, kith_us now);
+/* Ends the readiness while the members have dropped this host for its expired certificate, because
+ * it learns no more changes. Unless its clock is synchronised, the members' time counts. Call it in
+ * each turn. */
+void kith_readiness_check_expiry(struct kith_readiness *r, const struct kith_node *node,
+				 kith_us now, int64_t unix_s, bool is_clock_trusted);
 /* Returns true if the host has become ready with this call. */
 bool kith_readiness_update(struct kith_readiness *r, const struct kith_node *node,
 			   struct kith_readiness_inputs in, kith_us now);

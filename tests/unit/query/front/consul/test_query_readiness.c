@@ -135,6 +135,32 @@ static void an_expelled_first_host_is_never_ready_alone(void **state)
 	assert_true(is_ready_after(0));
 }
 
+static bool is_ready_at(int64_t unix_s, kith_us after_us)
+{
+	http_run(&w, after_us);
+	kith_readiness_check_expiry(readiness, node, w.rpc.t.now, unix_s, false);
+	return is_ready_after(0);
+}
+
+static void a_dropped_host_is_not_ready_until_its_renewal(void **state)
+{
+	const int64_t over_s = node->members[node->self].certificate_not_after + INT64_C(3601);
+
+	(void)state;
+	node->view.informed = true;
+	assert_true(is_ready_at(over_s, KITH_SECOND));
+	assert_true(is_ready_at(over_s, KITH_READY_EXPIRED_US)); /* it is alone */
+	(void)fake_node_add(node, "web-2", KITH_STATUS_ALIVE, w.rpc.t.now);
+	node->view.clock_ahead_s = 1;
+	assert_true(is_ready_at(over_s, KITH_READY_EXPIRED_US)); /* its clock is ahead */
+	node->view.clock_ahead_s = 0;
+	assert_true(is_ready_at(over_s, KITH_SECOND));
+	assert_false(is_ready_at(over_s, KITH_READY_EXPIRED_US));
+	assert_non_null(strstr(readiness->cause, "expired"));
+	node->members[node->self].certificate_not_after++;
+	assert_true(is_ready_at(over_s, KITH_SECOND));
+}
+
 static void a_listed_seed_must_finish_its_sync(void **state)
 {
 	(void)state;
@@ -275,6 +301,7 @@ int main(void)
 		TEST(the_first_host_is_ready_at_once),
 		TEST(a_later_host_whose_seed_led_to_itself_waits_for_members),
 		TEST(so_does_a_first_host_that_remembers_members),
+		TEST(a_dropped_host_is_not_ready_until_its_renewal),
 		TEST(an_expelled_first_host_is_never_ready_alone),
 		TEST(a_listed_seed_must_finish_its_sync),
 		TEST(a_ready_member_rules_out_a_cold_start),
