@@ -129,6 +129,10 @@ def lost_log():
               shells["two"].run(is_first)[0] == 1)
         on("two", "kith wait ready")
         reinstall("two")
+    on("admin", f"kith admit late -a bare/prod.authority && kith ticket -a bare/prod.authority && "
+                f"{admit} && rm bare/prod.issued")
+    check("nor is a reinstalled host, if the log lists a ticket", shells["two"].run(is_first)[0] == 1)
+    reinstall("two")
     on("admin", "kith authority seeds $(kith authority seeds | head -n 1) -a bare/prod.authority")
     change_key("one", "admin")
     expect("a supposed first host that its seed refuses is not ready", f"{admit} -t 3s", 6,

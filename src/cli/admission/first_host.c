@@ -10,17 +10,27 @@
 
 enum { ANSWER_MS = 5000 };
 
-bool kith_first_host_log_has_other(const struct kith_signed *log, const char *name)
+/* The hosts of tickets and delegates are not in the log. They may exist once any host has run. */
+static bool has_logged_other(const struct kith_signed *log, const char *name,
+			     const struct kith_mid *id)
 {
-	for (size_t i = 0; i < log->count; i++)
-		if (log->all[i].kind == KITH_SIGNED_HOST &&
-		    strcmp(log->all[i].cert.name, name) != 0)
+	bool has_predecessor = false, has_delegation = false;
+
+	for (size_t i = 0; i < log->count; i++) {
+		const struct kith_signed_entry *e = &log->all[i];
+
+		if (e->kind == KITH_SIGNED_HOST && strcmp(e->cert.name, name) != 0)
 			return true;
-	return false;
+		has_predecessor |=
+			e->signed_as == KITH_SIGNED_HOST && memcmp(&e->id, id, sizeof(*id)) != 0;
+		has_delegation |= e->kind == KITH_SIGNED_DELEGATION;
+	}
+	return has_predecessor && has_delegation;
 }
 
-bool kith_first_host_has_member(const struct kith_cli *c, const struct kith_args *a,
-				const struct kith_authority_file *authority)
+/* Asks the kithd of KITH_VIA, or else the local one, whether it trusts the authority. */
+static bool has_running_member(const struct kith_cli *c, const struct kith_args *a,
+			       const struct kith_authority_file *authority)
 {
 	struct kith_cli other = *c;
 	struct kith_ssh ssh;
@@ -41,4 +51,16 @@ bool kith_first_host_has_member(const struct kith_cli *c, const struct kith_args
 	kith_ssh_close(&other);
 	kith_reply_fini(&r);
 	return is_trusted;
+}
+
+bool kith_first_host_decide(struct kith_cli *c, const struct kith_args *a,
+			    const struct kith_authority_file *authority,
+			    const struct kith_signed *log, const char *name,
+			    const struct kith_mid *id)
+{
+	if (authority->vouching_count > 0 || has_logged_other(log, name, id) ||
+	    has_running_member(c, a, authority))
+		return false;
+	kith_cli_say(c, "%s: first host, since the signing log lists no other", name);
+	return true;
 }

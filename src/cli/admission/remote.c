@@ -198,13 +198,10 @@ static const char *find_defect(const struct admission *x)
 	return NULL;
 }
 
-/* If the log is lost and no member can be asked, a later host looks like the first; it still asks
- * its seeds before it is ready. A host with a certificate may be the one at KITH_VIA. */
 static bool is_first_host(const struct admission *x)
 {
-	return !x->is_member && x->authority->vouching_count == 0 &&
-	       !kith_first_host_log_has_other(&x->log, x->m->name) &&
-	       (x->host.len > 0 || !kith_first_host_has_member(x->c, x->args, x->authority));
+	return !x->is_member && kith_first_host_decide(x->c, x->args, x->authority, &x->log,
+						       x->m->name, &x->host.mid);
 }
 
 /* The file of a retired authority often stays beside its heir's, and would expel the host. */
