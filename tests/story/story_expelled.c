@@ -192,11 +192,12 @@ static void a_member_that_missed_an_expulsion_spreads_no_record(void **state)
 		cluster_run(c, 20 * S);
 		assert_int_equal(kith_node_member(cluster_node(c, 0), &c->nodes[ABSENT].mid, &m),
 				 KITH_ENOTFOUND);
-		if (is_off)
+		if (is_off) {
 			cluster_start(c, ABSENT);
-		else
+			cluster_join(c, ABSENT, 0);
+		} else {
 			cluster_reconnect(c, ABSENT);
-		cluster_join(c, ABSENT, 0);
+		}
 		c->nodes[ABSENT].is_revoked = false;
 		cluster_wait_all_see_all(c, 30 * S);
 		cluster_free(&c);

@@ -22,7 +22,7 @@ static bool has_logged_other(const struct kith_signed *log, const char *name,
 		if (e->kind == KITH_SIGNED_HOST && strcmp(e->cert.name, name) != 0)
 			return true;
 		has_predecessor |=
-			e->signed_as == KITH_SIGNED_HOST && memcmp(&e->id, id, sizeof(*id)) != 0;
+			e->kind == KITH_SIGNED_HOST && memcmp(&e->id, id, sizeof(*id)) != 0;
 		has_delegation |= e->kind == KITH_SIGNED_DELEGATION;
 	}
 	return has_predecessor && has_delegation;
