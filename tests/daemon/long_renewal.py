@@ -206,7 +206,11 @@ def expiry():
           until(lambda: "expired" in host.kith("services", "web", code=None).stderr, 120))
     host.stop()
     host.install(first.kith("renew", "b", "--file").stdout)
+    first.process.send_signal(signal.SIGSTOP)
     host.start(first)
+    check("nor does it trust its snapshot afterwards", not host.ask("status")["sync"]["ready"])
+    first.process.send_signal(signal.SIGCONT)
+    host.kith("wait", "ready")
     check("a file cures it", until(lambda: first.sees(host) and "member_expired" not in first.problems()))
 
 

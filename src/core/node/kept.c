@@ -48,17 +48,22 @@ static uint32_t unix_s(const struct kith_node *n, kith_us at)
 	return s < 0 ? 0 : s > UINT32_MAX ? UINT32_MAX : (uint32_t)s;
 }
 
+/* The members tell such a node nothing, so its next start must not give these frozen answers. */
+static bool is_self_out(const struct kith_node *n)
+{
+	return n->expulsions->is_self_out || kith_trust_is_over(n, &n->own->certificate->c);
+}
+
 static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		       const struct kith_mid *mid, enum kith_status status, uint8_t flags, kith_us since)
 {
-	const bool is_expelled = n->expulsions->is_self_out;
+	const bool is_out = is_self_out(n);
 
-	/* The next start may wait for an heir again, and must not give frozen answers meanwhile. */
-	if (!is_expelled && n->partners->ready == KITH_READY_YES)
+	if (!is_out && n->partners->ready == KITH_READY_YES)
 		flags |= FLAG_READY;
-	else if (is_expelled || !n->partners->is_informed)
+	else if (is_out || !n->partners->is_informed)
 		flags |= FLAG_UNINFORMED;
-	n->kept->has_marked_expulsion = is_expelled;
+	n->kept->is_marked_out = is_out;
 	n->kept->marked = kith_now_unix_s(n);
 	kith_wr_init(w, n->kept->entry, sizeof(n->kept->entry));
 	kith_wr_u8(w, VERSION);
@@ -180,7 +185,7 @@ static bool is_mark_due(const struct kith_node *n)
 	const kith_us answered_at = n->probes->answered_on_port;
 
 	return n->kept->marked != kith_now_unix_s(n) || n->lost->is_changed ||
-	       n->kept->has_marked_expulsion != n->expulsions->is_self_out ||
+	       n->kept->is_marked_out != is_self_out(n) ||
 	       (answered_at != KITH_NEVER && answered_at != n->kept->marked_answer_at);
 }
 

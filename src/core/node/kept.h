@@ -10,7 +10,7 @@
  *	16 mid[16] | 32 body ... | len-16 mac[16]        times in unix seconds, 0 = never
  *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
  *	flag 1: the host was ready (kith_node_set_ready()); flag 2: it was neither ready nor informed,
- *	or it was expelled
+ *	or it was expelled or expired
  *	flag 3: the member is restarting and silent
  *	`since` of a mark: the last answer from a member on this node's port
  *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
@@ -40,7 +40,7 @@ struct kith_kept {
 	uint32_t marked; /* unix seconds of the last entry handed out */
 	uint32_t newest; /* `written` of the newest entry restored; 0: none */
 	kith_us marked_answer_at; /* the `since` of the last mark handed out */
-	bool has_marked_expulsion; /* an entry was handed out after this node was expelled */
+	bool is_marked_out; /* the last entry says that this node is expelled or expired */
 	bool has_mark;   /* a mark was restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };

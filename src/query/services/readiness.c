@@ -88,11 +88,6 @@ static kith_us cold_start_at(const struct kith_readiness *r, const struct kith_n
 	return has_synced ? r->synced_at + KITH_READY_SEEDS_US : r->began_at + KITH_READY_ALONE_US;
 }
 
-static bool knows_others(const struct kith_view *v)
-{
-	return v->alive + v->restarting + v->suspect + v->failed + v->left > 1;
-}
-
 static const char *find_cause(struct kith_readiness *r, const struct kith_node *node,
 			      struct kith_readiness_inputs in, kith_us now)
 {
@@ -104,7 +99,7 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	if (r->is_dropped)
 		return dropped;
 	/* With a wrong clock, a sync ends although every record was refused. */
-	if (knows_others(&v))
+	if (v.alive + v.restarting + v.suspect + v.failed + v.left > 1)
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
 	if (v.informed || has_passed(r, cold_start_at(r, node, in, &v), now))
 		return NULL;
@@ -128,14 +123,14 @@ void kith_readiness_check_expiry(struct kith_readiness *r, const struct kith_nod
 	r->expiry_checked_at = now;
 	kith_node_self(node, &self);
 	kith_node_view(node, &v);
-	if (!is_clock_trusted)
+	if (!is_clock_trusted && v.clock_ahead_s > 0)
 		unix_s -= v.clock_ahead_s;
 	if (!r->is_expired)
 		r->expired_at = now;
 	r->is_expired = (int64_t)self.certificate_not_after + KITH_RECORD_SLACK_S < unix_s;
-	r->is_dropped = r->is_expired &&
-			(r->is_dropped ||
-			 (knows_others(&v) && now - r->expired_at >= KITH_READY_EXPIRED_US));
+	r->is_dropped =
+		r->is_expired && (r->is_dropped || (v.answered != KITH_NEVER &&
+						    now - r->expired_at >= KITH_READY_EXPIRED_US));
 	if (r->is_dropped)
 		r->cause = dropped;
 }

@@ -49,8 +49,8 @@ static inline bool kith_is_ready(const struct kith_readiness *r)
 /* Call it after the node has restored its snapshot, and before it gets local services. */
 void kith_readiness_begin(struct kith_readiness *r, const struct kith_node *node, kith_us now);
 /* Ends the readiness while the members have dropped this host for its expired certificate, because
- * it learns no more changes. Unless its clock is synchronised, the members' time counts. Call it in
- * each turn. */
+ * it learns no more changes. An unsynchronised clock that is ahead of the members' does not count.
+ * Call it in each turn. */
 void kith_readiness_check_expiry(struct kith_readiness *r, const struct kith_node *node,
 				 kith_us now, int64_t unix_s, bool is_clock_trusted);
 /* Returns true if the host has become ready with this call. */

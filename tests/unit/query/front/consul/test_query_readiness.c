@@ -149,8 +149,11 @@ static void a_dropped_host_is_not_ready_until_its_renewal(void **state)
 	(void)state;
 	node->view.informed = true;
 	assert_true(is_ready_at(over_s, KITH_SECOND));
-	assert_true(is_ready_at(over_s, KITH_READY_EXPIRED_US)); /* it is alone */
-	(void)fake_node_add(node, "web-2", KITH_STATUS_ALIVE, w.rpc.t.now);
+	assert_true(is_ready_at(over_s, KITH_READY_EXPIRED_US)); /* it never had a peer */
+	node->view.answered = w.rpc.t.now;
+	node->view.clock_ahead_s = -86400;
+	assert_true(is_ready_at(over_s - 1, KITH_SECOND));
+	assert_true(is_ready_at(over_s - 1, KITH_READY_EXPIRED_US)); /* a peer's clock is ahead */
 	node->view.clock_ahead_s = 1;
 	assert_true(is_ready_at(over_s, KITH_READY_EXPIRED_US)); /* its clock is ahead */
 	node->view.clock_ahead_s = 0;
