@@ -125,13 +125,13 @@ def lost_log():
     on("admin", "mkdir bare; cp -p prod.authority bare")
     for fault in ("", "FAULT='case $* in *two*remote*) exit 2; esac; exec \"$@\"'"):
         on("admin", f"KITH_VIA=one {fault} {admit} && rm bare/prod.issued")
-        check(f"without a log, KITH_VIA shows that {'an older' if fault else 'a'} newcomer is not the first",
+        check(f"without a log, KITH_VIA shows that {'an older' if fault else 'a'} host is not the first",
               shells["two"].run(is_first)[0] == 1)
         on("two", "kith wait ready")
         reinstall("two")
-    on("admin", f"kith admit late -a bare/prod.authority && kith ticket -a bare/prod.authority && "
-                f"{admit} && rm bare/prod.issued")
-    check("nor is a reinstalled host, if the log lists a ticket", shells["two"].run(is_first)[0] == 1)
+    on("admin", "kith admit late -a bare/prod.authority && kith ticket -a bare/prod.authority")
+    expect("a reinstalled host expects peers", f"{admit} && rm bare/prod.issued", 0, "waits for")
+    check("and is not the first", shells["two"].run(is_first)[0] == 1)
     reinstall("two")
     on("admin", "kith authority seeds $(kith authority seeds | head -n 1) -a bare/prod.authority")
     change_key("one", "admin")
