@@ -433,6 +433,28 @@ def try_size(w, programs, report, size):
         report.claim(program, f"finds {size} instances after a restart of kithd", finds_again)
 
 
+def try_outages(w, proxies, report):
+    """By default, HAProxy drops all servers after 30 s without a valid answer."""
+    def outlast(outage):
+        time.sleep(45)
+        for proxy in proxies:
+            report.claim(proxy, f"keeps its servers while kithd is {outage}", HAProxy.check)
+
+    identity = w.kithd.kith("-q", "admit", "unready", "-a", "test.authority")
+    run(f"{BUILD}/kith", "-q", "join", "-", "--state", w.home / "unready", input=identity)
+    w.kithd.process.terminate()
+    w.kithd.process.wait()
+    outlast("down")
+    w.spawn("unready", f"{BUILD}/kithd", "-c", w.write("unready.conf", ""), "--state", "unready",
+            "--socket", "./unready.sock", "-o", "network.listen=127.0.0.1:0")
+
+    def fails_lookups():
+        assert "SERVFAIL" in run("dig", "@127.0.0.1", "-p", "5486", WEB)
+
+    eventually(fails_lookups)
+    outlast("not ready")
+
+
 def inside(names):
     report, programs = Report(), []
     with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
@@ -446,6 +468,8 @@ def inside(names):
             report.claim(programs[-1], "takes its recipe", lambda program: program.start(w))
         for size in SIZES:
             try_size(w, programs, report, size)
+        if proxies := [program for program in programs if isinstance(program, HAProxy)]:
+            try_outages(w, proxies, report)
     print(f"1..{report.count}")
     sys.exit(report.failed)
 
