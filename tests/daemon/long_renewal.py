@@ -214,4 +214,23 @@ def expiry():
     check("a file cures it", until(lambda: first.sees(host) and "member_expired" not in first.problems()))
 
 
-run(three_lifetimes, mounted_ticket, expiry)
+def common_expiry():
+    clock = Clock("all")
+    first, hosts = found(clock, "first"), [Host(name, clock) for name in "bc"]
+    for host in hosts:
+        host.install(first.kith("admit", host.name, "--days", "1").stdout)
+        host.start(*hosts)
+    server, proxy = hosts
+    server.kith("register", "web:80")
+    until(lambda: proxy.kith("services", "web", code=None).returncode == 0)
+    clock.set(1 + 3400 / DAY_S)
+    until(lambda: proxy.kith("services", "web", code=None).returncode != 0, 180)
+    check("hosts that expire together stop answering before they drop each other",
+          "expired" in proxy.kith("services", "web", code=3).stderr and proxy.sees(server))
+    for host in hosts:
+        host.kith("renew", host.name, "--days", "9")
+    check("a renewal revives them without a restart",
+          until(lambda: proxy.kith("services", "web", code=None).returncode == 0))
+
+
+run(three_lifetimes, mounted_ticket, expiry, common_expiry)

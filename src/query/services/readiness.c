@@ -11,8 +11,8 @@ static const char no_member[] = NOT_READY "it has not synchronised with any memb
 static const char old_snapshot[] =
 	NOT_READY "its snapshot is too old, and it has not synchronised with any member yet";
 static const char expelled[] = NOT_READY "it was expelled, and no member has accepted it since";
-static const char dropped[] =
-	NOT_READY "its certificate has expired, so the members have dropped it";
+static const char dropped[] = NOT_READY "its certificate has expired, so the members drop it";
+static const char renewed[] = NOT_READY "no member has answered since its renewal";
 static const char only_newcomers[] = NOT_READY "it has reached only hosts that are joining too";
 static const char learning[] = NOT_READY "it has not finished synchronising with a ready member";
 
@@ -96,8 +96,8 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	kith_node_view(node, &v);
 	if (!v.started && !in.is_listed_unsigned)
 		return starting;
-	if (r->is_dropped)
-		return dropped;
+	if (r->drop_cause != NULL)
+		return r->drop_cause;
 	/* With a wrong clock, a sync ends although every record was refused. */
 	if (v.alive + v.restarting + v.suspect + v.failed + v.left > 1)
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
@@ -125,14 +125,22 @@ void kith_readiness_check_expiry(struct kith_readiness *r, const struct kith_nod
 	kith_node_view(node, &v);
 	if (!is_clock_trusted && v.clock_ahead_s > 0)
 		unix_s -= v.clock_ahead_s;
-	if (!r->is_expired)
-		r->expired_at = now;
-	r->is_expired = (int64_t)self.certificate_not_after + KITH_RECORD_SLACK_S < unix_s;
-	r->is_dropped =
-		r->is_expired && (r->is_dropped || (v.answered != KITH_NEVER &&
-						    now - r->expired_at >= KITH_READY_EXPIRED_US));
-	if (r->is_dropped)
-		r->cause = dropped;
+	if ((int64_t)self.certificate_not_after + KITH_RECORD_SLACK_S - KITH_READY_DROP_LEAD_S <
+	    unix_s) {
+		if (!r->is_expired)
+			r->expired_at = now;
+		r->is_expired = true;
+		if (v.answered != KITH_NEVER && now - r->expired_at >= KITH_READY_EXPIRED_US)
+			r->drop_cause = dropped;
+	} else if (r->is_expired) {
+		r->is_expired = false;
+		r->renewed_at = now;
+		r->drop_cause = r->drop_cause != NULL ? renewed : NULL;
+	} else if (r->drop_cause != NULL && v.answered > r->renewed_at) {
+		r->drop_cause = NULL;
+	}
+	if (r->drop_cause != NULL)
+		r->cause = r->drop_cause;
 }
 
 bool kith_readiness_update(struct kith_readiness *r, const struct kith_node *node,

@@ -22,13 +22,17 @@
 #define KITH_READY_LEARNING_US (300 * KITH_SECOND)
 /* After a step of the wall clock, the members' time is known again within this long. */
 #define KITH_READY_EXPIRED_US (60 * KITH_SECOND)
+/* That wait begins this long before the drop. Hosts that expire together then stop answering before
+ * they drop each other, and proxies get no empty list. */
+#define KITH_READY_DROP_LEAD_S 180
 
 /* All zero is ready, which suits a directory without a daemon. */
 struct kith_readiness {
 	const char *cause; /* static; why the host is not ready, or NULL */
 	bool has_old_snapshot;
-	bool is_expired, is_dropped; /* its certificate is over; and has been for long enough */
-	kith_us expired_at, expiry_checked_at;
+	bool is_expired;
+	const char *drop_cause; /* static; until a member answers the renewed host */
+	kith_us expired_at, renewed_at, expiry_checked_at;
 	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
 	kith_us due;		     /* the next update that time alone calls for */
 };

@@ -144,7 +144,7 @@ static bool is_ready_at(int64_t unix_s, kith_us after_us)
 
 static void a_dropped_host_is_not_ready_until_its_renewal(void **state)
 {
-	const int64_t over_s = node->members[node->self].certificate_not_after + INT64_C(3601);
+	const int64_t over_s = node->members[node->self].certificate_not_after + INT64_C(3421);
 
 	(void)state;
 	node->view.informed = true;
@@ -161,6 +161,10 @@ static void a_dropped_host_is_not_ready_until_its_renewal(void **state)
 	assert_false(is_ready_at(over_s, KITH_READY_EXPIRED_US));
 	assert_non_null(strstr(readiness->cause, "expired"));
 	node->members[node->self].certificate_not_after++;
+	assert_false(is_ready_at(over_s, KITH_SECOND));
+	assert_false(is_ready_at(over_s, KITH_SECOND));
+	assert_non_null(strstr(readiness->cause, "since its renewal"));
+	node->view.answered = w.rpc.t.now;
 	assert_true(is_ready_at(over_s, KITH_SECOND));
 }
 
