@@ -280,7 +280,7 @@ enum kith_exit kith_vouch_refuse_retired(struct kith_cli *c, const struct kith_m
 	kith_hex_write(id->b, sizeof(id->b), text);
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
 			     "use the file of its heir, which kith authority list names, or create one\n"
-			     "under a new name: kith authority vouch NAME",
+			     "under a new name: kith authority vouch NAME, or pool NAME",
 			     "authority %s is retired permanently", text);
 }
 
