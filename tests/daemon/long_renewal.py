@@ -233,4 +233,34 @@ def common_expiry():
           until(lambda: proxy.kith("services", "web", code=None).returncode == 0))
 
 
-run(three_lifetimes, mounted_ticket, expiry, common_expiry)
+def first_host_after_common_expiry():
+    """The first host is the only seed, so it learns of the others only from their calls."""
+    clock = Clock("all")
+    first, server = Host("first", clock), Host("b", clock)
+    first.kith("init", "prod", "--no-member", "--seed", first.listen)
+    first.install(first.kith("admit", "first", "--days", "1").stdout, "--first")
+    server.install(first.kith("admit", "b", "--days", "1").stdout)
+    first.start()
+    server.start()
+    server.kith("register", "web:80")
+    until(lambda: first.kith("services", "web", code=None).returncode == 0)
+    until(lambda: first.ask("status")["sync"]["answered_age_ms"] is not None)
+    clock.set(1.1)
+    until(lambda: not first.sees(server) and not server.sees(first), 90)
+
+    def revive(host):
+        host.stop(signal.SIGTERM)
+        host.install(host.kith("renew", host.name, "--days", "9", "--file").stdout)
+        host.start()
+
+    revive(first)
+    first.kith("wait", "ready", "--for", "20s", code=None)  # a lone host is ready after 12 s
+    lookup = first.kith("services", "web", code=None)
+    check("the first host is not ready alone while expired members call it",
+          lookup.returncode == 3 and "refuses" in lookup.stderr, lookup)
+    revive(server)
+    first.kith("wait", "ready")
+    check("then it lists the revived instance", "b" in first.kith("services", "web").stdout.split())
+
+
+run(three_lifetimes, mounted_ticket, expiry, common_expiry, first_host_after_common_expiry)

@@ -78,7 +78,10 @@ void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kit
 bool kith_app_update_readiness(struct kith_app *s, struct kith_rpc_time t,
 			       struct kith_readiness_inputs in)
 {
+	const struct kith_dropped_last *refusal = &s->dropped[KITH_DROPPED_CERTIFICATE];
+
 	s->t = t;
+	in.refusing_until = refusal->addr.family != 0 ? refusal->last + KITH_READY_REFUSAL_US : 0;
 	if (!kith_readiness_update(&s->host.directory->readiness, s->host.node, in, t.now))
 		return false;
 	kith_directory_expire(s->host.directory);

@@ -10,6 +10,8 @@ static const char starting[] = NOT_READY "it is still starting";
 static const char no_member[] = NOT_READY "it has not synchronised with any member yet";
 static const char old_snapshot[] =
 	NOT_READY "its snapshot is too old, and it has not synchronised with any member yet";
+static const char refusing[] =
+	NOT_READY "it refuses the certificates of the other hosts, which may have expired";
 static const char expelled[] = NOT_READY "it was expelled, and no member has accepted it since";
 static const char dropped[] = NOT_READY "its certificate has expired, so the members drop it";
 static const char renewed[] = NOT_READY "no member has answered since its renewal";
@@ -101,6 +103,10 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	/* With a wrong clock, a sync ends although every record was refused. */
 	if (v.alive + v.restarting + v.suspect + v.failed + v.left > 1)
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
+	/* After a common expiry, the first host that is revived is not alone. */
+	if (!v.informed && r->has_old_snapshot && r->synced_at == KITH_NEVER &&
+	    !has_passed(r, in.refusing_until, now))
+		return refusing;
 	if (v.informed || has_passed(r, cold_start_at(r, node, in, &v), now))
 		return NULL;
 	if (v.learning)

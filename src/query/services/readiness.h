@@ -18,6 +18,8 @@
 #define KITH_READY_SEEDS_US (30 * KITH_SECOND)
 /* A lone host that may have peers waits until they must have dialled their seeds. */
 #define KITH_READY_ALONE_US (12 * KITH_SECOND)
+/* A refused certificate shows for this long that other hosts run. The node reports one a minute. */
+#define KITH_READY_REFUSAL_US (90 * KITH_SECOND)
 /* A member that claims to be ready, but finishes no sync, delays a cold start at most this long. */
 #define KITH_READY_LEARNING_US (300 * KITH_SECOND)
 /* After a step of the wall clock, the members' time is known again within this long. */
@@ -43,6 +45,7 @@ struct kith_readiness_inputs {
 	bool was_expelled;	  /* its previous process stopped for that reason */
 	bool has_unresolved_seed; /* a seed name has never had an address */
 	bool is_listed_unsigned;  /* see kith_directory_list_unsigned() */
+	kith_us refusing_until;	  /* KITH_READY_REFUSAL_US after the last such refusal, or 0 */
 };
 
 static inline bool kith_is_ready(const struct kith_readiness *r)

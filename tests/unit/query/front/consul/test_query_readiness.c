@@ -124,6 +124,42 @@ static void so_does_a_first_host_that_remembers_members(void **state)
 	assert_true(is_ready_after(1));
 }
 
+static void refuse_a_certificate(void)
+{
+	const struct kith_event e = {.kind = KITH_EVENT_DROPPED,
+				     .dropped = KITH_DROPPED_CERTIFICATE,
+				     .addr = node->seeds[0].addr};
+
+	kith_app_event(&w.rpc.app, w.rpc.t, &e);
+}
+
+static void a_first_host_is_not_alone_while_it_refuses_certificates(void **state)
+{
+	(void)state;
+	inputs.is_first_host = true;
+	node->view.answered = w.rpc.t.now;
+	start();
+	refuse_a_certificate();
+	assert_false(is_ready_after(KITH_READY_REFUSAL_US - 1));
+	refuse_a_certificate();
+	assert_false(is_ready_after(KITH_READY_REFUSAL_US - 1));
+	assert_non_null(strstr(readiness->cause, "refuses"));
+	assert_int_equal(readiness->due, w.rpc.t.now + 1);
+	assert_true(is_ready_after(1));
+}
+
+static void refusals_delay_neither_a_new_cluster_nor_a_host_with_a_peer(void **state)
+{
+	(void)state;
+	inputs.is_first_host = true;
+	refuse_a_certificate();
+	assert_true(is_ready_after(KITH_READY_FIRST_US));
+	node->view.answered = node->view.synced = w.rpc.t.now;
+	(void)fake_node_add(node, "web-2", KITH_STATUS_ALIVE, w.rpc.t.now);
+	start();
+	assert_true(is_ready_after(KITH_READY_FIRST_US));
+}
+
 static void an_expelled_first_host_is_never_ready_alone(void **state)
 {
 	(void)state;
@@ -309,6 +345,8 @@ int main(void)
 		TEST(a_later_host_whose_seed_led_to_itself_waits_for_members),
 		TEST(so_does_a_first_host_that_remembers_members),
 		TEST(a_dropped_host_is_not_ready_until_its_renewal),
+		TEST(a_first_host_is_not_alone_while_it_refuses_certificates),
+		TEST(refusals_delay_neither_a_new_cluster_nor_a_host_with_a_peer),
 		TEST(an_expelled_first_host_is_never_ready_alone),
 		TEST(a_listed_seed_must_finish_its_sync),
 		TEST(a_ready_member_rules_out_a_cold_start),
