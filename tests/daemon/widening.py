@@ -117,6 +117,33 @@ def delegate():
         c.widens("until a service is given", ["services"], *vouch, "--service", "db")
 
 
+def unfinished_widening():
+    """A command that cannot write the file leaves its delegation only in the signing log."""
+    c = Cluster()
+    for verb, path in ("vouch", Path("site.authority")), ("pool", Path("app.pool")):
+        repeat = ("authority", verb, path.stem, *ROOT)
+        key_id = c.ask(*repeat, "--name", "n*", *LIMITS)["id"]
+        before = c.scope(key_id)
+
+        def fail(*words):
+            """The name has room for the suffix of a log, but not for that of a temporary file."""
+            real = path.rename("x" * 246)
+            path.symlink_to(real)
+            c.advance()
+            assert "too long" in c.kith(*repeat, *words, code=None).stderr
+            real.replace(path)
+
+        fail("--name", "*")
+        for place in (OFFLINE, ()) if verb == "vouch" else ((),):
+            done = c.kith(*place, *repeat, code=None)
+            check(f"{verb}: an extension does not finish it", done.returncode == REFUSED
+                  and "name '*'" in done.stderr and c.scope(key_id) == before, done.stderr)
+        c.widens("an option keeps the limit", [], *repeat, "--name", "n*")
+        c.widens("and then extensions work again", [], *repeat)
+        fail("--reset-scope")
+        c.widens("a repeat names the widening", ["name", *LIFTED], *repeat, "--reset-scope")
+
+
 def renewer():
     c = Cluster()
     before = c.scope(c.renewer("r", "--name", "n*", *LIMITS))
@@ -262,4 +289,5 @@ def file_elsewhere():
     check("and so is a renewer that the log lacks", renewer_id in said and "no events" in said, said)
 
 
-run(file_elsewhere, pool, delegate, renewer, hosts, over_ssh, stolen_renewer, heir, incomplete_log)
+run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
+    incomplete_log)

@@ -25,17 +25,24 @@ static void take_line(struct kith_delegation *newest, const struct kith_vouching
 	take_newer(newest, &d);
 }
 
+static void take_listed(struct kith_delegation *newest, const struct kith_impact *x,
+			const struct kith_mid *id)
+{
+	const struct kith_delegation *listed = kith_chain_find(&x->before, &x->before.own, id);
+
+	if (listed != NULL)
+		take_newer(newest, listed);
+}
+
 /* The result's scope.until is 0 if neither the log nor kithd has the delegation. */
 static struct kith_delegation find_newest(const struct kith_impact *x, const struct kith_mid *id)
 {
-	const struct kith_delegation *listed = kith_chain_find(&x->before, &x->before.own, id);
 	const struct kith_signed_entry *logged = kith_signed_find(&x->log, id);
 	struct kith_delegation newest = {.signed_s = 0};
 
 	if (logged != NULL)
 		take_line(&newest, &logged->delegation);
-	if (listed != NULL)
-		take_newer(&newest, listed);
+	take_listed(&newest, x, id);
 	return newest;
 }
 
@@ -57,27 +64,53 @@ static enum kith_exit open_sources(struct kith_cli *c, const struct kith_authori
 
 enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
 				    const struct kith_authority_file *file,
-				    struct kith_vouching *former, struct kith_delegation *rival)
+				    struct kith_former *former)
 {
 	const struct kith_vouching_line *filed = &file->vouchings[file->vouching_count - 1];
-	struct kith_delegation newest;
+	struct kith_delegation newest, delivered = {.signed_s = 0};
 	struct kith_record_head h;
 	struct kith_impact *x;
 	struct kith_mid id;
 	const enum kith_exit got = open_sources(c, parent, &x);
 
-	*former = kith_vouch_own_scope(file);
-	kith_authority_id(id.b, former->key);
+	former->newest = kith_vouch_own_scope(file);
+	kith_authority_id(id.b, former->newest.key);
 	if (got == KITH_EXIT_YES) {
-		*rival = newest = find_newest(x, &id);
+		former->rival = newest = find_newest(x, &id);
 		take_line(&newest, filed);
-		*former = newest.scope;
+		former->newest = newest.scope;
+		take_listed(&delivered, x, &id);
+		take_line(&delivered, filed);
+		former->delivered = delivered.scope;
 		if (kith_record_read(filed->bytes, filed->len, &h) == 0 &&
 		    kith_same_id(&h.owner, &x->before.own))
-			*rival = newest;
+			former->rival = newest;
 	}
 	kith_impact_close(x);
 	return got;
+}
+
+static kith_limit_set widened(const struct kith_vouching *before, const struct kith_vouching *after)
+{
+	return kith_limits_widened(kith_limits_of_scope(before), kith_limits_of_scope(after));
+}
+
+kith_limit_set kith_former_warn_delegate(struct kith_cli *c, const char *path,
+					 const struct kith_former *former,
+					 const struct kith_vouching *scope)
+{
+	const struct kith_limits after = kith_limits_of_scope(scope);
+	kith_limit_set set =
+		kith_limits_warn(c, path, kith_limits_of_scope(&former->newest), after);
+
+	if ((widened(&former->delivered, scope) & ~set) != 0)
+		set |= kith_limits_warn(c, path, kith_limits_of_scope(&former->delivered), after);
+	return set;
+}
+
+bool kith_former_is_narrowed(const struct kith_former *former, const struct kith_vouching *scope)
+{
+	return (widened(scope, &former->newest) | widened(scope, &former->delivered)) != 0;
 }
 
 /* A key of the same kind whose names the new key covers may be the one that the user meant. */
@@ -180,13 +213,9 @@ enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authori
 }
 
 /* --external and --vouches are grants. Omitting a grant withdraws it, which widens nothing. */
-void kith_former_keep(struct kith_cli *c, const struct kith_args *a, const char *name,
-		      const struct kith_vouching *former, struct kith_vouching *scope)
+static void keep_limits(const struct kith_args *a, const struct kith_vouching *former,
+			struct kith_vouching *scope)
 {
-	const struct kith_vouching asked = *scope;
-	char text[KITH_LIMITS_TEXT];
-	kith_limit_set kept;
-
 	if (kith_args_has(a, "reset-scope"))
 		return;
 	if (!kith_args_has(a, "name") && !kith_globs_cover(former->name, scope->name))
@@ -202,7 +231,38 @@ void kith_former_keep(struct kith_cli *c, const struct kith_args *a, const char 
 	scope->rights &= former->rights | KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL;
 	if (*scope->services == '\0')
 		scope->rights &= (uint8_t) ~(KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL);
-	kept = kith_limits_widened(kith_limits_of_scope(scope), kith_limits_of_scope(&asked));
+}
+
+enum kith_exit kith_former_check_delivered(struct kith_cli *c, const struct kith_args *a,
+					   const char *path, const struct kith_former *former,
+					   const struct kith_vouching *asked)
+{
+	struct kith_vouching logged = *asked, delivered = *asked;
+	char text[KITH_LIMITS_TEXT];
+	kith_limit_set open;
+
+	keep_limits(a, &former->newest, &logged);
+	keep_limits(a, &former->delivered, &delivered);
+	open = widened(&delivered, &logged);
+	if (open == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(
+		c, KITH_EXIT_REFUSED, "exists",
+		"a command failed, or the file is outdated: give the limits that you want as\n"
+		"flags, or lift them with --reset-scope",
+		"only the signing log shows that %s was widened to: %s", path,
+		kith_limits_text(kith_limits_of_scope(&logged), open, text));
+}
+
+void kith_former_keep(struct kith_cli *c, const struct kith_args *a, const char *name,
+		      const struct kith_vouching *former, struct kith_vouching *scope)
+{
+	const struct kith_vouching asked = *scope;
+	char text[KITH_LIMITS_TEXT];
+	kith_limit_set kept;
+
+	keep_limits(a, former, scope);
+	kept = widened(scope, &asked);
 	if (kept != 0)
 		kith_cli_say(c,
 			     "%s keeps its limits: %s\n  --reset-scope lifts them; see kith help "

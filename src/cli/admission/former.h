@@ -6,14 +6,29 @@
 #include "cli/admission/limits.h"
 #include "cli/admission/chain.h"
 
-/* Sets *former to the newest scope of a delegate or pool: that in its file, in the parent's signing
- * log, or in a reachable kithd. *rival is the newest of those that this parent has signed, which a
- * new delegation must beat, or zeros. */
+/* The delegations of a delegate or pool: in its file, the parent's signing log, or a kithd. */
+struct kith_former {
+	struct kith_vouching newest;
+	struct kith_vouching
+		delivered; /* the same without the log, which has failed commands too */
+	struct kith_delegation
+		rival; /* this parent's newest, which a new one must beat; or zeros */
+};
+
 enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
 				    const struct kith_authority_file *file,
-				    struct kith_vouching *former, struct kith_delegation *rival);
-/* The same for the last renewer with this name, or else with this id; each may be NULL. *former
- * comes in with the new scope, and keeps the limits that no source records. */
+				    struct kith_former *former);
+/* Refuses if the options in `asked` leave a limit open that only the log has widened. */
+enum kith_exit kith_former_check_delivered(struct kith_cli *c, const struct kith_args *a,
+					   const char *path, const struct kith_former *former,
+					   const struct kith_vouching *asked);
+/* These compare with both former scopes, because either may be in effect. */
+kith_limit_set kith_former_warn_delegate(struct kith_cli *c, const char *path,
+					 const struct kith_former *former,
+					 const struct kith_vouching *scope);
+bool kith_former_is_narrowed(const struct kith_former *former, const struct kith_vouching *scope);
+/* Finds the newest scope of the last renewer with this name, or else with this id; each may be
+ * NULL. *former comes in with the new scope, and keeps the limits that no source records. */
 enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,
 				   const char *name, const struct kith_mid *id,
 				   struct kith_vouching *former);

@@ -278,8 +278,8 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	struct kith_impact *impact = NULL;
 	struct kith_authority_lock lock;
 	char path[KITH_NAME_MAX + 16];
-	struct kith_delegation rival = {.signed_s = 0};
-	struct kith_vouching v, former;
+	struct kith_former former = {.rival.signed_s = 0};
+	struct kith_vouching v;
 	kith_limit_set widened = 0;
 	struct kith_idfile given;
 	struct kith_mid id;
@@ -303,15 +303,17 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	snprintf(f.path, sizeof(f.path), "%s", path);
 	if (got == KITH_EXIT_YES)
 		got = is_new ? kith_former_warn_new(c, authority, &v)
-			     : kith_former_delegate(c, authority, &f, &former, &rival);
+			     : kith_former_delegate(c, authority, &f, &former);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_check_end(c, authority, &v, rival.scope.until);
+		got = kith_vouch_check_end(c, authority, &v, former.rival.scope.until);
+	if (got == KITH_EXIT_YES && !is_new)
+		got = kith_former_check_delivered(c, a, path, &former, &v);
 	if (got == KITH_EXIT_YES && !is_new) {
-		kith_former_keep(c, a, path, &former, &v);
+		kith_former_keep(c, a, path, &former.newest, &v);
 		got = check_hosts(c, a, authority, &f, &v, &impact);
 	}
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, authority, &v, (uint32_t)rival.signed_s, NULL, &given);
+		got = kith_vouch_sign(c, authority, &v, (uint32_t)former.rival.signed_s, NULL, &given);
 	if (got == KITH_EXIT_YES) {
 		endow(&f, &given);
 		if (is_new && !is_pool) /* a timer uses a pool's file */
@@ -321,8 +323,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		got = write_file(c, path, is_new, &f);
 	kith_authority_unlock(&lock);
 	if (got == KITH_EXIT_YES && !is_new)
-		widened = kith_limits_warn(c, path, kith_limits_of_scope(&former),
-					   kith_limits_of_scope(&v));
+		widened = kith_former_warn_delegate(c, path, &former, &v);
 	if (widened != 0)
 		fputs("      A host that a narrower scope expelled can return, unless it is revoked.\n", c->err);
 	if (got == KITH_EXIT_YES && impact != NULL && impact->count > 0)
@@ -336,8 +337,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		got = is_pool || is_listed(impact, &id)
 			      ? kith_vouch_tell(c, last_of(&f))
 			      : kith_vouch_try_to_tell(c, last_of(&f), &is_told);
-	if (got == KITH_EXIT_YES && is_told && !is_new &&
-	    kith_limits_widened(kith_limits_of_scope(&v), kith_limits_of_scope(&former)) != 0)
+	if (got == KITH_EXIT_YES && is_told && !is_new && kith_former_is_narrowed(&former, &v))
 		got = kith_revocation_check_reach(c, "narrower scope");
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
