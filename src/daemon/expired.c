@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Holds back the start while the certificate has expired by a clock that may be wrong. */
 #include "daemon/daemon.h"
+#include "daemon/net/held.h"
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
 #include <signal.h>
@@ -69,6 +70,7 @@ int kith_expired_wait(struct kith_daemon *d, struct kith_setup *s, struct kith_r
 		 "kith join FILE",
 		 s->id.name);
 	kith_log(d->host.log, CERTIFICATE_WAITING, kith_f_text("cure", cure));
+	kith_held_discard_stored();
 	kith_notify("READY=1\nSTATUS=waiting: the certificate has expired, or the clock is wrong");
 	kith_state_close(&d->state);
 	d->state.lock_fd = -1;

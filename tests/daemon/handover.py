@@ -8,6 +8,7 @@ import os
 import random
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -16,6 +17,7 @@ from pathlib import Path
 import lookups
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
+SHIFTED_CLOCK = Path(__file__).resolve().with_name("shifted_clock.c")
 RESTARTS = 5
 results = []
 
@@ -141,6 +143,17 @@ def scenes(m):
     os.unlink("kithd.sock")
     m.start(dns)
     check("a deleted socket file is created again", os.path.exists("kithd.sock") and len(m.held) == 6)
+
+    m.stop()
+    Path("clock").write_bytes(struct.pack("q", 1000 * 86400))
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", "clock.so", SHIFTED_CLOCK, "-ldl"],
+                   check=True)
+    m.start(dns, LD_PRELOAD="./clock.so", SHIFT_FILE="clock",
+            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    check("a kithd that waits with an expired certificate leaves no client waiting",
+          "certificate.waiting" in Path("log").read_text() and subprocess.call([*status, "5s"]) == 3)
+    m.stop()
+    m.start(dns)
 
     m.held = [("kithd.socket", s) for _, s in m.held]
     check("no lookup fails during restarts with a socket unit", m.restarts_unnoticed(port))

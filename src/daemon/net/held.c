@@ -173,6 +173,13 @@ void kith_held_discard_unix(const char *path)
 	kith_notify_barrier();
 }
 
+void kith_held_discard_stored(void)
+{
+	for (struct listener *l = listeners; l < listeners + count; l++)
+		if (l->fd >= 0 && !l->is_activated)
+			release(l);
+}
+
 static struct listener *find(int fd)
 {
 	for (struct listener *l = listeners; l < listeners + count; l++)

@@ -26,6 +26,8 @@ int kith_held_take(const struct kith_addr *a, int type);
 int kith_held_take_unix(const char *path);
 /* Closes the stored socket with this path, if there is one, and waits until the manager has too. */
 void kith_held_discard_unix(const char *path);
+/* Closes all stored sockets, so that their clients are refused while the start is delayed. */
+void kith_held_discard_stored(void);
 /* Marks a listener for the store. Ignores -1. */
 void kith_held_add(int fd);
 /* Ends the start: stores the marked listeners, and closes inherited sockets that are unused. */
