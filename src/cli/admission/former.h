@@ -9,10 +9,10 @@
 /* The delegations of a delegate or pool: in its file, the parent's signing log, or a kithd. */
 struct kith_former {
 	struct kith_vouching newest;
-	struct kith_vouching
-		delivered; /* the same without the log, which has failed commands too */
-	struct kith_delegation
-		rival; /* this parent's newest, which a new one must beat; or zeros */
+	/* The same without the log, which also records the commands that failed. */
+	struct kith_vouching delivered;
+	/* The newest that this parent has signed, which a new one must beat; or zeros. */
+	struct kith_delegation rival;
 };
 
 enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
