@@ -150,9 +150,10 @@ def scenes(m):
                    check=True)
     m.start(dns, LD_PRELOAD="./clock.so", SHIFT_FILE="clock",
             ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    status_code = subprocess.call([*status, "5s"])
+    m.stop()  # which flushes the log
     check("a kithd that waits with an expired certificate leaves no client waiting",
-          "certificate.waiting" in Path("log").read_text() and subprocess.call([*status, "5s"]) == 3)
-    m.stop()
+          status_code == 3 and "certificate.waiting" in Path("log").read_text())
     m.start(dns)
 
     m.held = [("kithd.socket", s) for _, s in m.held]
