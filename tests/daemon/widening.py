@@ -247,6 +247,31 @@ def heir():
     check("and renews the honest host", c.member("late")["issuer"] == c.member("a")["issuer"])
 
 
+def narrowed_by_successor():
+    c = Cluster()
+    c.kith("authority", "vouch", "new", "--vouches", "--external", *ROOT)
+    c.kith("renew", "a", *HEIR)
+    sites = {}
+    for name, signers in ("site", (ROOT, HEIR)), ("other", (HEIR, ROOT)):
+        for signer, pattern in zip(signers, ("s*", "s1*")):
+            c.advance()
+            done = c.kith("--json", "authority", "vouch", name, "--name", pattern, *signer)
+            check(f"{name} as {pattern}: only a narrowing without effect warns",
+                  ("still allows" in done.stderr) == (pattern == "s1*"), done.stderr)
+            sites[name] = json.loads(done.stdout)["id"]
+            if (name, pattern) == ("site", "s*"):
+                host = c.admit("s2", "--days", "30", "-a", "site.authority")
+    retire = ("authority", "retire", "--heir", "new.authority", *ROOT)
+    done = c.kith(*retire, code=None)
+    check("the retirement names the host outside the successor's scope",
+          done.returncode == REFUSED and "s2" in done.stderr, done.stderr)
+    c.kith(*retire, "--expel")
+    check("and expels it", host.process.wait(30) == 78)
+    listed = c.ask("authority", "list")["authorities"]
+    names = [(a["id"], a["names"]) for a in listed if a["id"] in sites.values() and not a["retired"]]
+    check("the later scope of each key remains", set(names) == {(i, "s1*") for i in sites.values()}, listed)
+
+
 def incomplete_log():
     c = Cluster()
     for place in "second", "third":
@@ -290,4 +315,4 @@ def file_elsewhere():
 
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
-    incomplete_log)
+    narrowed_by_successor, incomplete_log)

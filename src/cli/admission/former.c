@@ -105,6 +105,10 @@ kith_limit_set kith_former_warn_delegate(struct kith_cli *c, const char *path,
 
 	if ((widened(&former->delivered, scope) & ~set) != 0)
 		set |= kith_limits_warn(c, path, kith_limits_of_scope(&former->delivered), after);
+	if (set != 0)
+		fputs("      A host that a narrower scope expelled can return, unless it is "
+		      "revoked.\n",
+		      c->err);
 	return set;
 }
 

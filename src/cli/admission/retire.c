@@ -121,6 +121,15 @@ static enum kith_exit check_rights(struct retirement *t)
 
 /* --- what the heir signs again --------------------------------------------------------------- */
 
+/* The heir may have given the key another scope since, which the older one must not replace. */
+static bool is_replaced(const struct retirement *t, const struct kith_delegation *d)
+{
+	const struct kith_delegation *own =
+		kith_chain_find(&t->impact->before, &t->what.heir, &d->id);
+
+	return own != NULL && own->signed_s >= d->signed_s && !d->is_outdated;
+}
+
 /* Sets *scope to the next delegation of the target. A renewer only extends existing certificates,
  * so it need not keep a right that the heir lacks. */
 static bool next_delegation(const struct retirement *t, size_t *at, struct kith_vouching *scope)
@@ -130,7 +139,8 @@ static bool next_delegation(const struct retirement *t, size_t *at, struct kith_
 	while (t->heir != NULL && *at < chain->count) {
 		const struct kith_delegation *d = &chain->all[(*at)++];
 
-		if (!kith_same_id(&d->by, &t->what.target) || d == t->heir || d->is_retired)
+		if (!kith_same_id(&d->by, &t->what.target) || d == t->heir || d->is_retired ||
+		    is_replaced(t, d))
 			continue;
 		*scope = d->scope;
 		if (scope->flags == 0)

@@ -256,6 +256,29 @@ static void warn_of_keys_below(struct kith_cli *c, const struct kith_impact *x, 
 	}
 }
 
+/* Members accept a host that any parent of its signer allows. */
+static void warn_of_other_parents(struct kith_cli *c, const struct kith_impact *x,
+				  const struct kith_mid *id, const struct kith_vouching *v)
+{
+	char hex[KITH_ID_TEXT], text[KITH_LIMITS_TEXT];
+
+	for (size_t i = 0; x != NULL && i < x->before.count; i++) {
+		const struct kith_delegation *d = &x->before.all[i];
+		const struct kith_limits other = kith_limits_of_scope(&d->scope);
+		const kith_limit_set wider = kith_limits_widened(kith_limits_of_scope(v), other);
+
+		if (wider == 0 || d->is_retired || !kith_same_id(&d->id, id) ||
+		    kith_same_id(&d->by, &x->before.own) ||
+		    !kith_chain_is_above(&x->before, NULL, &d->by))
+			continue;
+		kith_hex_write(d->by.b, sizeof(d->by.b), hex);
+		fprintf(c->err,
+			"kith: warning: authority %s still allows this key: %s\n"
+			"      To end that, repeat the command with its file, or retire it.\n",
+			hex, kith_limits_text(other, wider, text));
+	}
+}
+
 /* An heir keeps its place in the chain, so each replacement of an authority uses up a delegation. */
 static void warn_of_depth(struct kith_cli *c, const struct kith_authority_file *f)
 {
@@ -324,15 +347,15 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	kith_authority_unlock(&lock);
 	if (got == KITH_EXIT_YES && !is_new)
 		widened = kith_former_warn_delegate(c, path, &former, &v);
-	if (widened != 0)
-		fputs("      A host that a narrower scope expelled can return, unless it is revoked.\n", c->err);
 	if (got == KITH_EXIT_YES && impact != NULL && impact->count > 0)
 		kith_cli_say(c, "A wider scope could let these hosts return. To prevent that: kith revoke ID");
 	if (got == KITH_EXIT_YES && !is_pool && (v.flags & KITH_VOUCH_VOUCHES) != 0)
 		warn_of_depth(c, &f);
 	kith_authority_id(id.b, v.key);
-	if (got == KITH_EXIT_YES)
+	if (got == KITH_EXIT_YES) {
 		warn_of_keys_below(c, impact, &id, &v);
+		warn_of_other_parents(c, impact, &id, &v);
+	}
 	if (got == KITH_EXIT_YES)
 		got = is_pool || is_listed(impact, &id)
 			      ? kith_vouch_tell(c, last_of(&f))
