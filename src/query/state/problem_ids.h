@@ -103,7 +103,7 @@
 	X(TCP_BLOCKED, "tcp_blocked", FAULT, "")                                                   \
 	X(TICKET_FULL, "ticket_full", NOTE,                                                        \
 	  "if the host is yours, issue a new ticket: kith ticket --max NUMBER (for a pool: kith "  \
-	  "authority pool NAME --max NUMBER); otherwise: kith revoke --ticket ID")                 \
+	  "authority pool NAME --max N); otherwise: kith revoke --ticket ID")                      \
 	X(UDP_BLOCKED, "udp_blocked", FAULT, "")                                                   \
 	X(UNKNOWN_KEY, "unknown_key", NOTE,                                                        \
 	  "if that host belongs to this cluster, run there: kith key add FILE, then kith key add " \
