@@ -272,6 +272,27 @@ def narrowed_by_successor():
     check("the later scope of each key remains", set(names) == {(i, "s1*") for i in sites.values()}, listed)
 
 
+def unused_keys():
+    """The cluster learns of a key that was made without a kithd only at its first use."""
+    c = Cluster()
+    ticket = c.kith(*OFFLINE, "ticket", "--seed", c.first.listen, *ROOT).stdout
+    c.kith(*OFFLINE, "authority", "vouch", "site", "--name", "s*", *ROOT)
+    ended = c.ask(*OFFLINE, "authority", "vouch", "ended", *ROOT)["id"]
+    c.kith("authority", "retire", ended, *ROOT)
+    c.kith("authority", "vouch", "new", "--vouches", "--external", *ROOT)
+    c.kith("renew", "a", *HEIR)
+    for signer, pattern in (HEIR, "w1*"), (ROOT, "w*"):
+        c.advance()
+        c.kith("authority", "vouch", "wide", "--name", pattern, *signer)
+    said = c.kith("authority", "retire", "--heir", "new.authority", *ROOT).stderr
+    check("a retirement names what it adds to the heir's own scope", "to: name 'w*'" in said, said)
+    listed = c.ask("authority", "list")["authorities"]
+    check("it revives no retired key", all(a["retired"] for a in listed if a["id"] == ended), listed)
+    for host in c.join("t1", ticket, "-n", "t1"), c.admit("s1", "--days", "30", "-a", "site.authority"):
+        check(f"{host.name} joins by a key that only the log had",
+              host.kith("wait", "ready", code=None).returncode == 0)
+
+
 def incomplete_log():
     c = Cluster()
     for place in "second", "third":
@@ -315,4 +336,4 @@ def file_elsewhere():
 
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
-    narrowed_by_successor, incomplete_log)
+    narrowed_by_successor, unused_keys, incomplete_log)

@@ -121,6 +121,32 @@ static enum kith_exit check_rights(struct retirement *t)
 
 /* --- what the heir signs again --------------------------------------------------------------- */
 
+/* The heir also takes over the keys that kithd has not seen yet, such as an image's ticket. */
+static void add_unused_keys(struct retirement *t)
+{
+	struct kith_impact *x = t->impact;
+	char id_text[KITH_ID_TEXT];
+
+	if (t->heir == NULL || !kith_same_id(&t->what.target, &x->before.own))
+		return;
+	for (size_t i = 0; i < x->log.count; i++) {
+		const struct kith_signed_entry *e = &x->log.all[i];
+
+		if (e->kind == KITH_SIGNED_HOST || e->kind == KITH_SIGNED_ENDED ||
+		    e->cert.not_after <= (int64_t)time(NULL))
+			continue;
+		if (e->delegation.len > 0)
+			kith_chain_add(&x->before, &e->delegation);
+		if (kith_chain_find(&x->before, &x->before.own, &e->id) != NULL)
+			continue;
+		kith_hex_write(e->id.b, sizeof(e->id.b), id_text);
+		fprintf(t->c->err,
+			"kith: warning: the heir cannot take over %s (%s), which no member knows\n"
+			"      If you need that key, create a new one with the heir's file.\n",
+			id_text, e->cert.name);
+	}
+}
+
 /* The heir may have given the key another scope since, which the older one must not replace. */
 static bool is_replaced(const struct retirement *t, const struct kith_delegation *d)
 {
@@ -288,6 +314,18 @@ static void warn_unlogged(const struct retirement *t, const struct kith_mid *id,
 				       kith_limits_of_scope(scope));
 }
 
+static void warn_if_wider_than_heirs(const struct retirement *t, const struct kith_mid *id,
+				     const struct kith_vouching *scope)
+{
+	const struct kith_delegation *own = kith_chain_find(&t->impact->before, &t->what.heir, id);
+	char id_text[KITH_ID_TEXT];
+
+	kith_hex_write(id->b, sizeof(id->b), id_text);
+	if (own != NULL)
+		(void)kith_limits_warn(t->c, id_text, kith_limits_of_scope(&own->scope),
+				       kith_limits_of_scope(scope));
+}
+
 static enum kith_exit inherit(struct retirement *t)
 {
 	struct kith_value_walk walk = revocations(t);
@@ -308,6 +346,7 @@ static enum kith_exit inherit(struct retirement *t)
 		kith_authority_id(id.b, scope.key);
 		e = kith_signed_find(&t->impact->log, &id);
 		warn_unlogged(t, &id, &scope);
+		warn_if_wider_than_heirs(t, &id, &scope);
 		got = kith_vouch_sign(
 			t->c, &t->heir_file, &scope, 0,
 			e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL, &path);
@@ -342,6 +381,7 @@ static enum kith_exit check(struct retirement *t)
 	size_t unproven;
 
 	kith_chain_apply_log(&x->before, &x->log, &t->what.target);
+	add_unused_keys(t);
 	x->after = x->before;
 	kith_chain_retire(&x->after, &t->what);
 	got = check_current(t);
