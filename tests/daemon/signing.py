@@ -206,8 +206,7 @@ def inheritance():
     relay.replies = [(b"site-*".hex(), b"******".hex())]
     first.kith(*retire)
     log = Path("new.issued").read_text()
-    names = [line.split("\t")[3] for line in log.splitlines() if "\tvouched\t" in line]
-    check("nor a changed delegation, but the logged one", names == ["site-*"] and gone in log, log)
+    check("nor a changed delegation", "vouched" not in log and gone in log, log)
 
 
 def inheritance_by_parent():

@@ -275,8 +275,8 @@ def narrowed_by_successor():
 def unused_keys():
     """The cluster learns of a key that was made without a kithd only at its first use."""
     c = Cluster()
-    ticket = c.kith(*OFFLINE, "ticket", "--seed", c.first.listen, *ROOT).stdout
-    c.kith(*OFFLINE, "authority", "vouch", "site", "--name", "s*", *ROOT)
+    unused = {c.ask(*OFFLINE, "ticket", *ROOT)["ticket"],
+              c.ask(*OFFLINE, "authority", "vouch", "site", *ROOT)["id"]}
     ended = c.ask(*OFFLINE, "authority", "vouch", "ended", *ROOT)["id"]
     c.kith("authority", "retire", ended, *ROOT)
     c.kith("authority", "vouch", "new", "--vouches", "--external", *ROOT)
@@ -287,10 +287,9 @@ def unused_keys():
     said = c.kith("authority", "retire", "--heir", "new.authority", *ROOT).stderr
     check("a retirement names what it adds to the heir's own scope", "to: name 'w*'" in said, said)
     listed = c.ask("authority", "list")["authorities"]
-    check("it revives no retired key", all(a["retired"] for a in listed if a["id"] == ended), listed)
-    for host in c.join("t1", ticket, "-n", "t1"), c.admit("s1", "--days", "30", "-a", "site.authority"):
-        check(f"{host.name} joins by a key that only the log had",
-              host.kith("wait", "ready", code=None).returncode == 0)
+    check("and the live keys that only the log has",
+          set(re.findall(r"cannot take over (\w+)", said)) == unused, said)
+    check("which the heir does not sign", not unused & {a["id"] for a in listed}, listed)
 
 
 def incomplete_log():

@@ -121,10 +121,11 @@ static enum kith_exit check_rights(struct retirement *t)
 
 /* --- what the heir signs again --------------------------------------------------------------- */
 
-/* The heir also takes over the keys that kithd has not seen yet, such as an image's ticket. */
-static void add_unused_keys(struct retirement *t)
+/* The heir must not sign these: the log also has the scopes of failed commands, and unused tickets
+ * could fill the members' tables. */
+static void name_unused_keys(const struct retirement *t)
 {
-	struct kith_impact *x = t->impact;
+	const struct kith_impact *x = t->impact;
 	char id_text[KITH_ID_TEXT];
 
 	if (t->heir == NULL || !kith_same_id(&t->what.target, &x->before.own))
@@ -135,9 +136,8 @@ static void add_unused_keys(struct retirement *t)
 		if (e->kind == KITH_SIGNED_HOST || e->kind == KITH_SIGNED_ENDED ||
 		    e->cert.not_after <= (int64_t)time(NULL))
 			continue;
-		if (e->delegation.len > 0)
-			kith_chain_add(&x->before, &e->delegation);
-		if (kith_chain_find(&x->before, &x->before.own, &e->id) != NULL)
+		if (kith_chain_find(&x->before, &x->before.own, &e->id) != NULL ||
+		    kith_chain_find(&x->before, &t->what.heir, &e->id) != NULL)
 			continue;
 		kith_hex_write(e->id.b, sizeof(e->id.b), id_text);
 		fprintf(t->c->err,
@@ -381,7 +381,7 @@ static enum kith_exit check(struct retirement *t)
 	size_t unproven;
 
 	kith_chain_apply_log(&x->before, &x->log, &t->what.target);
-	add_unused_keys(t);
+	name_unused_keys(t);
 	x->after = x->before;
 	kith_chain_retire(&x->after, &t->what);
 	got = check_current(t);
