@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: ISC
 """No command that signs again widens a scope silently, or adopts what a stolen renewer has added."""
 
+import base64
 import json
 import os
 import re
@@ -152,6 +153,66 @@ def renewer():
     c.widens("installing a wider renewer names the difference", ["name", *LIFTED],
              "renew", "--install", "-", "-a", "r", stdin=c.kith("authority", "renewer").stdout)
     c.widens("so does creating one", ["name", *LIFTED], "authority", "renewer", "r", "--reset-scope")
+
+
+def uninstalled_renewer():
+    """The pipe to the host breaks, so the wider renewer exists only in the signing log."""
+    c = Cluster()
+    before = c.scope(c.renewer("r", "--name", "n*", *LIMITS))
+    for turn in "a widening is named", "and so is its repeat":
+        c.widens(turn, ["name", *LIFTED], "authority", "renewer", "r", "--reset-scope")
+    check("the next renewer keeps the limits in effect", c.scope(c.renewer("r")) == before)
+    wide = c.scope(c.renewer("r", "--reset-scope"))
+    check("an installed widening stays", c.scope(c.renewer("r")) == wide != before)
+
+
+def outdated_ticket_file():
+    """The job that makes tickets still has the pool's file from before a narrowing."""
+    c = Cluster()
+    c.kith("authority", "pool", "app", "--name", "n*")
+    shutil.copy("app.pool", "old")
+    c.advance()
+    c.kith("authority", "pool", "app", "--name", "n-a*", "--zone", "z")
+    done = c.kith("-q", "ticket", "-a", "old")
+    check("a ticket takes the current names and zone", "name 'n-a*', zone 'z'" in done.stderr, done.stderr)
+    host = Host("image", c.clock)
+    host.install(done.stdout)
+    host.start(c.first)
+    until(lambda: any(m["name"].startswith("n-a") for m in c.ask("members")["members"]))
+    for words in ("--name", "n-b*"), ("--zone", "y"):
+        done = c.kith("ticket", *words, "-a", "old", code=None)
+        check(f"{words[0]} outside that scope is refused",
+              (done.returncode, done.stdout) == (REFUSED, "") and "was narrowed" in done.stderr, done.stderr)
+    said = c.kith("-q", "ticket", "--name", "n-a1*", "--zone", "z", "-a", "old").stderr
+    check("a ticket within it needs no warning", said == "", said)
+
+
+def ticket_too_deep():
+    c = Cluster()
+    c.kith("authority", "pool", "app", "--name", "n*")
+    for old, new, code in ("prod", "one", 0), ("one", "two", 0), ("two", "three", REFUSED):
+        c.kith("authority", "vouch", new, "--vouches", "--external", "-a", old + ".authority")
+        c.kith("renew", "a", "-a", new + ".authority")
+        c.kith("authority", "retire", "--heir", new + ".authority", "-a", old + ".authority")
+        done = c.kith("ticket", "-a", "app.pool", code=None)
+        check(f"under heir {new}, a ticket from the pool's first file exits with {code}",
+              done.returncode == code and bool(done.stdout) == (code == 0), done.stderr)
+
+
+def abandoned_reissue():
+    """The host did not take the second certificate, and is to keep its zone and rights after all."""
+    c = Cluster()
+    c.first.mock_ssh()
+    admit = ("admit", "b", "--ssh", "mock")
+    for change in ("--zone", "y"), ("--no-events",), ("--service", "db"):
+        c.kith(*admit, "--reissue")
+        text = re.search(r"certificate = (.*\n(\s.*\n)*)", Path("install.sent").read_text("latin-1"))[1]
+        c.first.mock_ssh(describe={"certificate": list(base64.b64decode(text))})
+        check("a repeat signs nothing", not c.ask(*admit, "--reissue")["changed"])
+        c.advance()
+        c.kith(*admit, "--reissue", *change)
+        check("nor does a repeat without --reissue", not c.ask(*admit)["changed"])
+        check(f"--reissue supersedes the unused {change[0]}", c.ask(*admit, "--reissue")["changed"])
 
 
 def hosts():
@@ -335,4 +396,5 @@ def file_elsewhere():
 
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
-    narrowed_by_successor, unused_keys, incomplete_log)
+    narrowed_by_successor, unused_keys, incomplete_log, uninstalled_renewer, outdated_ticket_file,
+    ticket_too_deep, abandoned_reissue)

@@ -156,7 +156,9 @@ static enum kith_exit undo_replay(struct kith_cli *c, const struct kith_confirm 
 		return kith_cli_fail(
 			c, KITH_EXIT_REFUSED, "unverified",
 			"install the later file on that host: kith join FILE\n"
-			"or admit it again with the right name and zone: kith admit NAME --key KEY",
+			"or admit it again with the right name and zone: kith admit NAME --key "
+			"KEY\n"
+			"or repeat its admission with --reissue and the options that it is to keep",
 			"%s is not renewed: the signing log has a later certificate for its key, "
 			"as %s%s%s",
 			cert->name, last->cert.name,

@@ -18,5 +18,10 @@ enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_au
 enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
 						 const struct kith_authority_file *f,
 						 const struct kith_vouching *scope);
+/* Narrows the ticket's names and zone to kithd's later scope, because its hosts choose theirs
+ * from them. REFUSED: the ticket asks for other ones. */
+enum kith_exit kith_current_scope_fit_ticket(struct kith_cli *c,
+					     const struct kith_authority_file *f,
+					     struct kith_vouching *ticket);
 
 #endif

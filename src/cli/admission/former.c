@@ -162,6 +162,27 @@ enum kith_exit kith_former_warn_new(struct kith_cli *c, const struct kith_author
 	return got;
 }
 
+/* --external and --vouches are grants. Omitting a grant withdraws it, which widens nothing. */
+static void keep_limits(const struct kith_args *a, const struct kith_vouching *former,
+			struct kith_vouching *scope)
+{
+	if (kith_args_has(a, "reset-scope"))
+		return;
+	if (!kith_args_has(a, "name") && !kith_globs_cover(former->name, scope->name))
+		memcpy(scope->name, former->name, sizeof(scope->name));
+	if (!kith_args_has(a, "zone") && *former->zone != '\0')
+		memcpy(scope->zone, former->zone, sizeof(scope->zone));
+	if (!kith_args_has(a, "service") && !kith_globs_cover(former->services, scope->services))
+		memcpy(scope->services, former->services, sizeof(scope->services));
+	if (!kith_args_has(a, "certificate-days"))
+		scope->hours = former->hours;
+	if (!kith_args_has(a, "max"))
+		scope->live_max = former->live_max;
+	scope->rights &= former->rights | KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL;
+	if (*scope->services == '\0')
+		scope->rights &= (uint8_t) ~(KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL);
+}
+
 static const struct kith_signed_entry *last_named(const struct kith_signed *log,
 						  enum kith_signed_kind kind, const char *name)
 {
@@ -196,6 +217,29 @@ static void read_renewer(struct kith_cli *c, const struct kith_impact *x,
 		 e->cert.roles);
 }
 
+/* A member lists a renewer once it is installed. Until then, its namesake's limits are in effect.
+ */
+static void keep_installed_limits(const struct kith_impact *x, const char *name,
+				  struct kith_vouching *former)
+{
+	const struct kith_args no_options = {.given_count = 0};
+	const struct kith_delegation *installed = NULL;
+	size_t number = 0;
+
+	for (size_t i = 0; i < x->before.count; i++) {
+		const struct kith_delegation *d = &x->before.all[i];
+		const struct kith_signed_entry *e = kith_signed_find(&x->log, &d->id);
+
+		if (e == NULL || e->signed_as != KITH_SIGNED_RENEWER || e->number < number ||
+		    !kith_same_id(&d->by, &x->before.own) || strcmp(e->cert.name, name) != 0)
+			continue;
+		installed = d;
+		number = e->number;
+	}
+	if (installed != NULL)
+		keep_limits(&no_options, &installed->scope, former);
+}
+
 enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,
 				   const char *name, const struct kith_mid *id,
 				   struct kith_vouching *former)
@@ -212,29 +256,10 @@ enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authori
 		read_renewer(c, x, e, former);
 	else if (got == KITH_EXIT_YES)
 		warn_new(c, x, former);
+	if (e != NULL && name != NULL)
+		keep_installed_limits(x, name, former);
 	kith_impact_close(x);
 	return got;
-}
-
-/* --external and --vouches are grants. Omitting a grant withdraws it, which widens nothing. */
-static void keep_limits(const struct kith_args *a, const struct kith_vouching *former,
-			struct kith_vouching *scope)
-{
-	if (kith_args_has(a, "reset-scope"))
-		return;
-	if (!kith_args_has(a, "name") && !kith_globs_cover(former->name, scope->name))
-		memcpy(scope->name, former->name, sizeof(scope->name));
-	if (!kith_args_has(a, "zone") && *former->zone != '\0')
-		memcpy(scope->zone, former->zone, sizeof(scope->zone));
-	if (!kith_args_has(a, "service") && !kith_globs_cover(former->services, scope->services))
-		memcpy(scope->services, former->services, sizeof(scope->services));
-	if (!kith_args_has(a, "certificate-days"))
-		scope->hours = former->hours;
-	if (!kith_args_has(a, "max"))
-		scope->live_max = former->live_max;
-	scope->rights &= former->rights | KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL;
-	if (*scope->services == '\0')
-		scope->rights &= (uint8_t) ~(KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL);
 }
 
 enum kith_exit kith_former_check_delivered(struct kith_cli *c, const struct kith_args *a,

@@ -28,7 +28,8 @@ kith_limit_set kith_former_warn_delegate(struct kith_cli *c, const char *path,
 					 const struct kith_vouching *scope);
 bool kith_former_is_narrowed(const struct kith_former *former, const struct kith_vouching *scope);
 /* Finds the newest scope of the last renewer with this name, or else with this id; each may be
- * NULL. *former comes in with the new scope, and keeps the limits that no source records. */
+ * NULL. The limits of the last namesake that kithd lists count too. *former comes in with the new
+ * scope, and keeps the limits that no source records. */
 enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,
 				   const char *name, const struct kith_mid *id,
 				   struct kith_vouching *former);

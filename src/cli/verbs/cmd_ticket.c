@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/current_key.h"
+#include "cli/admission/current_scope.h"
 #include "cli/admission/pool.h"
 #include "cli/common/answer.h"
 #include "cli/admission/vouch.h"
@@ -140,6 +141,21 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f)
 	return KITH_EXIT_YES;
 }
 
+/* Each heir lengthens the path of an inherited key, which that key's file does not show. */
+static enum kith_exit check_chain(struct kith_cli *c, const struct kith_vouching *v)
+{
+	struct kith_mid id;
+
+	kith_authority_id(id.b, v->key);
+	if (!kith_vouch_is_retired(c, &id))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
+			     "use the file of the current heir; see REPLACING AN AUTHORITY in kith-admission(7)",
+			     "the cluster cannot take the ticket: its chain has a retired authority, "
+			     "or more than %d delegations through the heirs",
+			     KITH_VOUCHINGS_MAX);
+}
+
 static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, const struct kith_idfile *f,
 			    const struct kith_authority_file *authority)
 {
@@ -185,6 +201,8 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES)
 		got = kith_current_key_check(c, &authority);
 	if (got == KITH_EXIT_YES)
+		got = kith_current_scope_fit_ticket(c, &authority, &v);
+	if (got == KITH_EXIT_YES)
 		got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_key(c, seed);
@@ -196,6 +214,8 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
 		got = publish(c, &f);
+		if (got == KITH_EXIT_YES)
+			got = check_chain(c, &v);
 		if (got == KITH_EXIT_YES)
 			got = print(c, &v, &f, &authority);
 		kith_idfile_wipe(&f);
