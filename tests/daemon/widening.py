@@ -333,6 +333,24 @@ def narrowed_by_successor():
     check("the later scope of each key remains", set(names) == {(i, "s1*") for i in sites.values()}, listed)
 
 
+def unsent_narrowing():
+    c = Cluster()
+    c.kith("authority", "vouch", "new", "--vouches", "--external", *ROOT)
+    c.kith("renew", "a", *HEIR)
+    site = c.ask("authority", "vouch", "site", "--name", "s*", *ROOT)["id"]
+    c.advance()
+    c.kith(*OFFLINE, "authority", "vouch", "site", "--name", "s1*", *HEIR)
+    retire = ("authority", "retire", "--heir", "new.authority", *ROOT)
+    done = c.kith(*retire, code=None)
+    check("a retirement does not undo a narrowing that only the heir's log has",
+          done.returncode == REFUSED and site in done.stderr, done.stderr)
+    c.kith("authority", "vouch", "site", *HEIR)
+    c.kith(*retire)
+    listed = c.ask("authority", "list")["authorities"]
+    check("once it is sent, the narrowing holds",
+          {a["names"] for a in listed if a["id"] == site and not a["retired"]} == {"s1*"}, listed)
+
+
 def unused_keys():
     """The cluster learns of a key that was made without a kithd only at its first use."""
     c = Cluster()
@@ -397,4 +415,4 @@ def file_elsewhere():
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
     narrowed_by_successor, unused_keys, incomplete_log, uninstalled_renewer, outdated_ticket_file,
-    ticket_too_deep, abandoned_reissue)
+    ticket_too_deep, abandoned_reissue, unsent_narrowing)

@@ -18,6 +18,7 @@ struct retirement {
 	struct kith_revocation what;
 	char target_text[KITH_ID_TEXT], heir_text[KITH_ID_TEXT];
 	struct kith_authority_file heir_file;
+	struct kith_signed heir_log;
 	const struct kith_delegation *heir; /* from the target to its heir; NULL without --heir */
 	struct kith_impact *impact;	    /* owned */
 };
@@ -83,7 +84,7 @@ static enum kith_exit read_heir(struct retirement *t, const char *path)
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_authority_id(c, &t->heir_file, &t->what.heir);
 	kith_hex_write(t->what.heir.b, sizeof(t->what.heir.b), t->heir_text);
-	return got;
+	return got == KITH_EXIT_YES ? kith_signed_read(c, &t->heir_file, &t->heir_log) : got;
 }
 
 /* kithd learns of a key at its first use, but the key is valid from its creation. An ended entry
@@ -184,6 +185,19 @@ static const char *missing_flag(const struct retirement *t, const struct kith_vo
 	return kith_vouch_excess(&t->heir->scope, scope);
 }
 
+static bool is_narrowed_in_heir_log(const struct retirement *t, const struct kith_delegation *d,
+				    const struct kith_vouching *scope)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&t->heir_log, &d->id);
+	struct kith_vouching logged;
+	struct kith_record_head h;
+
+	return e != NULL && kith_vouch_read(&e->delegation, &logged) &&
+	       kith_record_read(e->delegation.bytes, e->delegation.len, &h) == 0 &&
+	       h.seq >= d->signed_s &&
+	       kith_limits_widened(kith_limits_of_scope(&logged), kith_limits_of_scope(scope)) != 0;
+}
+
 /* The heir's signature would make an outdated scope the valid one again. */
 static enum kith_exit check_current(struct retirement *t)
 {
@@ -193,16 +207,16 @@ static enum kith_exit check_current(struct retirement *t)
 	for (size_t at = 0; next_delegation(t, &at, &scope);) {
 		const struct kith_delegation *d = &t->impact->before.all[at - 1];
 
-		if (!d->is_outdated)
+		if (!d->is_outdated && !is_narrowed_in_heir_log(t, d, &scope))
 			continue;
 		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
 		return kith_cli_fail(
 			t->c, KITH_EXIT_REFUSED, "unverified",
 			"retire that delegate first, or send its scope again, with all its flags: "
 			"kith authority vouch NAME",
-			"kithd lists an outdated delegation to %s: the signing log has "
+			"kithd lists an outdated delegation to %s: the %ssigning log has "
 			"a later one",
-			id_text);
+			id_text, d->is_outdated ? "" : "heir's ");
 	}
 	return KITH_EXIT_YES;
 }
@@ -464,6 +478,7 @@ enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES)
 		got = report(&t);
 	kith_impact_close(t.impact);
+	kith_signed_fini(&t.heir_log);
 	kith_authority_wipe(&t.heir_file);
 	return got;
 }
