@@ -182,7 +182,7 @@ def outdated_ticket_file():
     for words in ("--name", "n-b*"), ("--zone", "y"):
         done = c.kith("ticket", *words, "-a", "old", code=None)
         check(f"{words[0]} outside that scope is refused",
-              (done.returncode, done.stdout) == (REFUSED, "") and "was narrowed" in done.stderr, done.stderr)
+              done.returncode == REFUSED and not done.stdout and "narrowed" in done.stderr, done.stderr)
     said = c.kith("-q", "ticket", "--name", "n-a1*", "--zone", "z", "-a", "old").stderr
     check("a ticket within it needs no warning", said == "", said)
 

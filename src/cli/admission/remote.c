@@ -177,15 +177,6 @@ static enum kith_exit check_identity(struct admission *x)
 	return KITH_EXIT_YES;
 }
 
-static bool is_logged_otherwise(const struct admission *x)
-{
-	const struct kith_signed_entry *e = kith_signed_find(&x->log, &x->host.mid);
-
-	return e != NULL && (strcmp(e->cert.zone, x->m->zone) != 0 ||
-			     strcmp(e->cert.roles, x->m->services) != 0 ||
-			     (e->has_rights && e->cert.rights != kith_admit_rights(x->m)));
-}
-
 /* Returns the reason why the host's certificate is not the wanted one, or NULL. */
 static const char *find_defect(const struct admission *x)
 {
@@ -205,7 +196,7 @@ static const char *find_defect(const struct admission *x)
 	if (x->may_reissue && memcmp(cert->issuer, x->chain.own.b, sizeof(cert->issuer)) != 0)
 		return "has another signer";
 	/* Renewals follow the log, also after a change that never reached the host. */
-	if (x->may_reissue && is_logged_otherwise(x))
+	if (x->may_reissue && kith_signed_has_other_options(&x->log, &x->host.mid, x->m))
 		return "has other options in the signing log";
 	return NULL;
 }
@@ -483,7 +474,7 @@ static enum kith_exit certify_by_script(struct admission *x)
 		problem = "is too old for --reissue";
 	else if (e == NULL)
 		problem = "is not in this signing log, and is too old to show its certificate";
-	else if (is_logged_otherwise(x))
+	else if (kith_signed_has_other_options(&x->log, &x->host.mid, x->m))
 		problem = "is already admitted with other options";
 	else
 		return KITH_EXIT_YES;

@@ -143,3 +143,13 @@ const struct kith_signed_entry *kith_signed_find(const struct kith_signed *log,
 {
 	return log->count > 0 ? bsearch(id, log->all, log->count, sizeof(*log->all), by_id) : NULL;
 }
+
+bool kith_signed_has_other_options(const struct kith_signed *log, const struct kith_mid *id,
+				   const struct kith_admit *host)
+{
+	const struct kith_signed_entry *e = kith_signed_find(log, id);
+
+	return e != NULL && (strcmp(e->cert.zone, host->zone) != 0 ||
+			     strcmp(e->cert.roles, host->services) != 0 ||
+			     (e->has_rights && e->cert.rights != kith_admit_rights(host)));
+}

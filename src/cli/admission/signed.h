@@ -46,5 +46,8 @@ void kith_signed_fini(struct kith_signed *log);
 /* Returns NULL if the log has no entry for the id. */
 const struct kith_signed_entry *kith_signed_find(const struct kith_signed *log,
 						 const struct kith_mid *id);
+/* Returns whether the log has the id with another zone, other services or other rights. */
+bool kith_signed_has_other_options(const struct kith_signed *log, const struct kith_mid *id,
+				   const struct kith_admit *host);
 
 #endif
