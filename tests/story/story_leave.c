@@ -5,6 +5,17 @@
  */
 #include "story/story.h"
 
+/* Returns the member that LEAVE_DONE names, or CLUSTER_ANY. */
+static uint32_t confirmer(struct cluster *c, uint32_t leaver)
+{
+	const struct cluster_node *n = &c->nodes[leaver];
+	size_t i = n->diary_count - 1;
+
+	while (n->diary[i].event.kind != KITH_EVENT_LEAVE_DONE)
+		i--;
+	return cluster_index(c, &n->diary[i].event.by);
+}
+
 static void shown_as_left_never_failed(void **state)
 {
 	struct cluster *c = story_joined(8, 700);
@@ -17,6 +28,8 @@ static void shown_as_left_never_failed(void **state)
 	assert_int_equal(cluster_leave(c, 6), 0);
 	done = cluster_wait_event(c, 6, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S);
 	assert_in_range(done, 0, 500 * MS); /* three members answered; nobody waited for the time */
+	assert_in_range(confirmer(c, 6), 0, 7);
+	assert_int_equal(cluster_events(c, confirmer(c, 6), KITH_EVENT_LEFT, 6, start), 1);
 	cluster_crash(c, 6);
 	cluster_wait_status_everywhere(c, 6, KITH_STATUS_LEFT, 1 * S);
 	cluster_run(c, 120 * S);
@@ -74,6 +87,7 @@ static void leaving_alone(void **state)
 	assert_int_equal(cluster_leave(c, 1), 0);
 	took = cluster_wait_event(c, 1, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S + 10 * MS);
 	assert_true(took >= 2900 * MS);
+	assert_int_equal(confirmer(c, 1), CLUSTER_ANY);
 	cluster_free(&c);
 }
 

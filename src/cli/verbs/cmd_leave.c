@@ -146,15 +146,31 @@ static enum kith_exit write_mark(struct kith_cli *c, struct kith_install *in, bo
 	return got;
 }
 
-static enum kith_exit print_json(struct kith_cli *c, const struct kith_install *in, bool has_left,
-				 bool is_permanent)
+/* An older kithd answers without "confirmed". */
+static void report_leave(struct kith_cli *c, const struct kith_reply *r)
+{
+	if (kith_reply_bool(r->root, "confirmed", true))
+		kith_cli_say(c, "this host has left the cluster; kithd is stopping");
+	else
+		fputs("kith: warning: kithd is stopping, but no member has confirmed the leave\n"
+		      "      If other hosts list this one as failed, run there: "
+		      "kith forget NAME --everywhere\n",
+		      c->err);
+}
+
+/* `left` is kithd's answer to the leave, or NULL. */
+static enum kith_exit print_json(struct kith_cli *c, const struct kith_install *in,
+				 const struct kith_reply *left, bool is_permanent)
 {
 	struct kith_answer an;
 
 	if (!c->json)
 		return KITH_EXIT_YES;
 	kith_answer_init(&an, true);
-	kith_write_key_bool(&an.w, "left", has_left);
+	kith_write_key_bool(&an.w, "left", left != NULL);
+	if (left != NULL && kith_reply_get(left->root, "confirmed").tree != NULL)
+		kith_write_key_bool(&an.w, "confirmed",
+				    kith_reply_bool(left->root, "confirmed", false));
 	kith_write_key_bool(&an.w, "permanent", is_permanent);
 	kith_answer_text(&an, "state_dir", in->state_dir);
 	return kith_answer_print(&an, c);
@@ -175,19 +191,21 @@ static enum kith_exit leave_permanently(struct kith_cli *c, struct kith_install 
 		     "kithd will not start again, even after a reboot\nTo undo: kith leave --undo "
 		     "--state %s",
 		     kith_shell_word("", in->state_dir, word));
-	if (is_running) {
-		kith_reply_init(&r);
-		kith_ask_init(&q);
-		got = kith_ask(&q, c, "kith.leave", &r);
-		kith_reply_fini(&r);
+	if (!is_running) {
+		kith_cli_say(c, "kithd is not running, so nothing was announced\n"
+				"If other hosts list this one as failed, run there: "
+				"kith forget NAME --everywhere");
+		return print_json(c, in, NULL, true);
 	}
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_cli_say(c, is_running ? "this host has left the cluster; kithd is stopping"
-				   : "kithd is not running, so nothing was announced\n"
-				     "If other hosts list this one as failed, run there: "
-				     "kith forget NAME --everywhere");
-	return print_json(c, in, is_running, true);
+	kith_reply_init(&r);
+	kith_ask_init(&q);
+	got = kith_ask(&q, c, "kith.leave", &r);
+	if (got == KITH_EXIT_YES) {
+		report_leave(c, &r);
+		got = print_json(c, in, &r, true);
+	}
+	kith_reply_fini(&r);
+	return got;
 }
 
 static enum kith_exit undo(struct kith_cli *c, const struct kith_install *in)
@@ -209,7 +227,7 @@ static enum kith_exit undo(struct kith_cli *c, const struct kith_install *in)
 				"systemctl start kithd");
 	else
 		kith_cli_say(c, "this host has not left permanently; nothing changed");
-	return print_json(c, in, false, false);
+	return print_json(c, in, NULL, false);
 }
 
 static enum kith_exit change_state(struct kith_cli *c, const struct kith_args *a, bool is_undo)
@@ -247,7 +265,7 @@ static enum kith_exit kith_cmd_leave(struct kith_cli *c, const struct kith_args 
 				     "leave: give either --permanent or --undo");
 	got = kith_change_call(c, "kith.leave", NULL, &r);
 	if (got == KITH_EXIT_YES) {
-		kith_cli_say(c, "this host has left the cluster; kithd is stopping");
+		report_leave(c, &r);
 		kith_cli_say(c, "To rejoin: systemctl start kithd");
 		kith_cli_say(c, "A reboot rejoins too. To prevent that: kith leave --permanent");
 	}

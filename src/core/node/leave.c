@@ -39,6 +39,8 @@ static void done(struct kith_node *n)
 {
 	struct kith_event e = {.kind = KITH_EVENT_LEAVE_DONE};
 
+	if (n->leave->got_count > 0)
+		e.by = n->leave->got[0];
 	kith_timer_stop(n, &n->leave->timer);
 	n->leave->is_done = true;
 	kith_out_event(n, &e);

@@ -70,8 +70,10 @@ void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kit
 		(void)kith_changes_news(s, KITH_CHANGED_MEMBER);
 	} else if (e->kind == KITH_EVENT_DROPPED) {
 		note_dropped(s, e);
+	} else if (e->kind == KITH_EVENT_LEAVE_DONE) {
+		s->has_left = true;
+		s->leave_confirmer = e->by;
 	}
-	s->has_left |= e->kind == KITH_EVENT_LEAVE_DONE;
 	kith_waits_run(s, e);
 }
 

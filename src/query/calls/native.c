@@ -529,7 +529,14 @@ void kith_leave(struct kith_request *r, void (*answer)(struct kith_request *r))
 
 static void answer_left(struct kith_request *r)
 {
+	static const struct kith_mid nobody;
+	struct kith_view v;
+
+	kith_node_view(r->s->host.node, &v);
 	kith_reply_ok(r);
+	kith_write_key_bool(&r->w, "confirmed",
+			    memcmp(&r->s->leave_confirmer, &nobody, sizeof(nobody)) != 0 ||
+				    v.alive + v.restarting + v.suspect + v.failed == 0);
 	kith_write_key_bool(&r->w, "left", true);
 	kith_reply_end(r);
 }

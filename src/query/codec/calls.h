@@ -237,6 +237,7 @@
  *
  * kith.leave        {}
  *	"left": true; kithd stops when this is sent
+ *	"confirmed": false if other members are listed, but none has confirmed the leave
  *
  * kith.release      {"name": as for kith.member}
  *	The quarantine of a member that failed and came back too often ends here, now, and what it did

@@ -84,6 +84,7 @@ struct kith_app {
 	kith_us clock_stepped; /* its time */
 	uint64_t next_ticket;
 	bool is_leaving, has_left;
+	struct kith_mid leave_confirmer; /* zero if no member confirmed the leave */
 	bool is_stopping; /* set by the host: no further change can reach the peers */
 	bool is_unstored[KITH_RPC_KEEP_SERVICES + 1]; /* the last such write failed, or is late */
 	bool has_work;          /* a tick at once is wanted */

@@ -135,7 +135,7 @@ static const struct object results[] = {
 	{"kith.report", "reported:Service"},
 	{"kith.maintenance", "maintenance:Maintenance kept:*bool backlog?:int"},
 	{"kith.join", "contacted:int seeds:[]JoinResult"},
-	{"kith.leave", "left:bool"},
+	{"kith.leave", "left:bool confirmed?:bool"},
 	{"kith.release", "released:MemberState"},
 	{"kith.forget", "forgotten:MemberState kept?:bool"},
 	{"kith.renew", "renewed:bool"},
