@@ -183,5 +183,50 @@ def forgotten_pool_host():
     check("the host cannot return", host.process.wait(30) == 78)
 
 
+def wrong_id():
+    clock, first = cluster()
+    join(clock, first, "b", "admit", "b")
+    first.kith("admit", "c")
+    absent = LOG.read_text().splitlines()[-1].split("\t")[4]
+    listed = first.member("b")["id"]
+    joined = first.member(join(clock, first, "d", "ticket").name)["id"]
+    for kind, host_id in ("a listed", listed), ("an absent", absent), ("a ticket's", joined):
+        fails(f"--ticket refuses the id of {kind} host", first.ask("revoke", "--ticket", host_id), "usage")
+    check("and revokes nothing", "revoked" not in LOG.read_text())
+    for kind, host_id in ("a mistyped", listed[::-1]), ("a listed", listed), ("a logged", absent):
+        said = first.kith("-q", "revoke", host_id).stderr
+        check(f"only an unknown id gets a warning: {kind} one",
+              ("check the id" in said) == (host_id == listed[::-1]), said)
+
+
+def short_lived_heir():
+    """Only the retiring authority can extend its heir."""
+    clock, first = cluster()
+    vouch = ("authority", "vouch", "new", "--vouches", "--external", *ROOT)
+    retire = ("authority", "retire", "--heir", "new.authority", *ROOT)
+    first.kith(*vouch, "--days", "36")
+    first.kith("renew", "a", "-a", "new.authority")
+    fails("an heir for 36 days is refused", first.ask(*retire), "too_short")
+    first.kith(*vouch, "--days", "500")
+    said = first.kith(*retire).stderr
+    check("a longer one succeeds, and its end is named", "The heir lasts until" in said, said)
+
+
+def unconfirmed_leave():
+    clock, first = cluster()
+    heard, unheard = (join(clock, first, name, "admit", name) for name in "bc")
+    until(lambda: heard.sees(first) and unheard.sees(first))
+    done = heard.kith("--json", "leave")
+    check("a member confirms a leave", '"confirmed":true' in done.stdout and not done.stderr, done)
+    first.stop()
+    done = unheard.kith("--json", "leave", "--permanent", "--state", "c")
+    check("a leave that nobody heard says so",
+          '"confirmed":false' in done.stdout and "kith forget" in done.stderr, done)
+    lone = Host("lone", clock)
+    lone.kith("init", "other", "--name", "lone", "--state", "lone", "--seed", "127.0.0.1:1")
+    lone.start()
+    check("the only member needs no confirmation", lone.ask("leave")["confirmed"])
+
+
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
-    other_signers, full_disk, forgotten_pool_host)
+    other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave)

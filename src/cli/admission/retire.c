@@ -3,6 +3,7 @@
 
 #include "base/lifetime.h"
 #include "base/text.h"
+#include "cli/admission/admit_io.h"
 #include "cli/admission/impact.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/revocation.h"
@@ -10,6 +11,9 @@
 #include "cli/rpc/ask.h"
 
 #include <time.h>
+
+/* A year, less a day for the replacement itself. */
+enum { HEIR_MIN_S = 364 * 86400 };
 
 struct retirement {
 	struct kith_cli *c;
@@ -221,6 +225,23 @@ static enum kith_exit check_current(struct retirement *t)
 	return KITH_EXIT_YES;
 }
 
+/* Only the retiring authority can extend its heir, and no certificate outlasts that heir. */
+static enum kith_exit check_heir_lifetime(struct retirement *t)
+{
+	char date[KITH_DATE_TEXT];
+
+	if (t->heir == NULL || !kith_same_id(&t->what.target, &t->impact->before.own) ||
+	    t->heir->scope.until >= kith_vouch_own_scope(t->signer).until ||
+	    t->heir->scope.until >= (int64_t)time(NULL) + HEIR_MIN_S ||
+	    kith_args_has(t->a, "expel"))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(
+		t->c, KITH_EXIT_REFUSED, "too_short",
+		"repeat its delegation with more --days first, or accept that with --expel",
+		"the successor lasts only until %s, and its hosts would expire with it",
+		kith_admit_date(t->heir->scope.until, date));
+}
+
 static enum kith_exit check_delegations(struct retirement *t)
 {
 	char id_text[KITH_ID_TEXT], hint[200];
@@ -400,6 +421,8 @@ static enum kith_exit check(struct retirement *t)
 	kith_chain_retire(&x->after, &t->what);
 	got = check_current(t);
 	if (got == KITH_EXIT_YES)
+		got = check_heir_lifetime(t);
+	if (got == KITH_EXIT_YES)
 		got = check_delegations(t);
 	if (got == KITH_EXIT_YES)
 		got = kith_impact_find(t->c, x, &x->log, &x->before.own);
@@ -436,6 +459,7 @@ static void advise_renewers(const struct retirement *t)
 
 static enum kith_exit report(const struct retirement *t)
 {
+	char date[KITH_DATE_TEXT];
 	struct kith_answer an;
 
 	kith_cli_say(t->c,
@@ -443,10 +467,11 @@ static enum kith_exit report(const struct retirement *t)
 		     t->target_text);
 	advise_renewers(t);
 	if (t->heir != NULL)
-		kith_cli_say(t->c,
-			     "Keep its signing log beside %s, which needs that log to renew the "
-			     "renewers' hosts.",
-			     t->heir_file.path);
+		kith_cli_say(
+			t->c,
+			"Keep its signing log beside %s, which needs that log to renew the "
+			"renewers' hosts.\nThe heir lasts until %s, and no host can outlast it.",
+			t->heir_file.path, kith_admit_date(t->heir->scope.until, date));
 	if (!t->c->json)
 		return KITH_EXIT_YES;
 	kith_answer_init(&an, true);

@@ -170,6 +170,22 @@ static enum kith_exit check_hosts(struct kith_cli *c, bool may_expel, struct tar
 				 "or use --expel to expel them too");
 }
 
+/* A revocation names only an id, so one that is meant for a ticket would expel a host as well. */
+static enum kith_exit refuse_host(struct kith_cli *c, const char *id, const struct target *t)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &t->mid);
+	struct kith_cli unreported = *c;
+	struct kith_listed m;
+
+	unreported.json = false;
+	if ((e == NULL || e->signed_as != KITH_SIGNED_HOST) &&
+	    kith_delivery_find(&unreported, id, &m) != KITH_EXIT_YES)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+			     "omit --ticket to expel that host; for tickets, see kith authority list",
+			     "%s is a host, not a ticket", id);
+}
+
 /* The revocation lasts a day longer than the ticket, for clocks that differ. Nobody knows of a ticket
  * that was never used and never sent to a kithd. */
 static enum kith_exit find_ticket(struct kith_cli *c, const struct kith_args *a, struct target *t)
@@ -183,8 +199,10 @@ static enum kith_exit find_ticket(struct kith_cli *c, const struct kith_args *a,
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith authority list",
 				     "'%s' is not a ticket id", id);
 	got = judge_kind(c, t, true);
-	if (got != KITH_EXIT_YES || !t->is_heard_of)
+	if (got != KITH_EXIT_YES)
 		return got;
+	if (!t->is_heard_of)
+		return refuse_host(c, id, t);
 	for (size_t i = 0; i < chain->count; i++) {
 		const struct kith_delegation *d = &chain->all[i];
 
@@ -241,6 +259,18 @@ static enum kith_exit print_json(struct kith_cli *c, bool is_ticket, const struc
 	return kith_answer_print(&an, c);
 }
 
+/* A mistyped id is a valid target, but leaves the intended one in the cluster. */
+static void warn_if_unknown(struct kith_cli *c, const char *name, const struct target *t)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &t->mid);
+
+	if (!t->is_heard_of && !t->is_below && e == NULL && strlen(name) == 2 * sizeof(t->mid.b))
+		fprintf(c->err,
+			"kith: warning: neither kithd nor the signing log knows %s\n"
+			"      If you meant a current member, check the id.\n",
+			name);
+}
+
 static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket, const struct target *t,
 			   const struct kith_authority_file *authority)
 {
@@ -252,6 +282,8 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 
 	kith_reply_init(&r);
 	got = kith_revocation_enforce(c, authority, t->impact, &what, &r);
+	if (got == KITH_EXIT_YES && !is_ticket)
+		warn_if_unknown(c, name, t);
 	if (got == KITH_EXIT_YES && c->json) {
 		got = print_json(c, is_ticket, t, kith_reply_get(r.root, "revoked"));
 	} else if (got == KITH_EXIT_YES && kith_change_is_none(&r)) {
