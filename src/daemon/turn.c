@@ -95,20 +95,28 @@ static bool is_first_host(const struct kith_daemon *d)
 	       !kith_member_is_of_ticket(d->host.node, &self);
 }
 
-static void update_readiness(struct kith_daemon *d)
+static void check_time(struct kith_daemon *d)
 {
 	const struct kith_rpc_time t = kith_control_time();
+	const struct kith_readiness_clock clock = {.unix_s = t.unix_ms / 1000,
+						   .is_trusted = d->is_clock_trusted,
+						   .step_s = d->app.clock_step_s,
+						   .stepped_at = d->app.clock_stepped};
+
+	kith_readiness_check_time(&d->directory.readiness, d->host.node, t.now, clock);
+}
+
+static void update_readiness(struct kith_daemon *d)
+{
 	struct kith_readiness_inputs in;
 
-	kith_readiness_check_expiry(&d->directory.readiness, d->host.node, t.now, t.unix_ms / 1000,
-				    d->is_clock_trusted);
 	if (kith_is_ready(&d->directory.readiness))
 		return;
 	in.is_first_host = is_first_host(d);
 	in.was_expelled = d->was_expelled;
 	in.has_unresolved_seed = kith_seeder_unresolved(d->seeder) != NULL;
 	in.is_listed_unsigned = d->directory.local != NULL;
-	if (!kith_app_update_readiness(&d->app, t, in))
+	if (!kith_app_update_readiness(&d->app, kith_control_time(), in))
 		return;
 	kith_keep_ready(d);
 	kith_handover_serve(d->host.loop);
@@ -143,6 +151,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_node_tick(d->host.node, kith_clock_now());
 	kith_netwatch_tick(d->host.netwatch);
 	kith_checker_turn(d->checker);
+	check_time(d);
 	drain_node(d); /* the history gets an event before its consequences */
 	update_readiness(d);
 	kith_app_tick(&d->app, kith_control_time());

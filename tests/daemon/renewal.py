@@ -119,4 +119,25 @@ def expired():
     check("the daemon starts once the clock is right", first.ask("status")["self"]["name"] == "a")
 
 
-run(renewer, storing, expired)
+def clock_step():
+    """The host takes its peer's certificate for expired, and drops that peer."""
+    clock, wrong = Clock("all"), Clock("wrong")
+    first = found(clock, "a")
+    proxy = admitted(first, wrong, "proxy")
+    first.start()
+    proxy.start(first)
+    first.kith("register", "web:80")
+    answers = set()
+
+    def answer():
+        reply = proxy.ask("services", "web")
+        return reply["error"]["code"] if "error" in reply else sum(s["usable"] for s in reply["services"])
+
+    until(lambda: answer() == 1)
+    for days, awaited in (550, "not_ready"), (0, 1):
+        wrong.set(days)
+        until(lambda: answers.add(last := answer()) or last == awaited)
+    check("a clock that jumps ahead and back never empties an answer", answers <= {1, "not_ready"}, answers)
+
+
+run(renewer, storing, expired, clock_step)

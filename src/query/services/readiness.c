@@ -14,7 +14,10 @@ static const char refusing[] =
 	NOT_READY "it refuses the certificates of the other hosts, which may have expired";
 static const char expelled[] = NOT_READY "it was expelled, and no member has accepted it since";
 static const char dropped[] = NOT_READY "its certificate has expired, so the members drop it";
+static const char ahead[] =
+	NOT_READY "its clock is so far ahead that it drops the members' records";
 static const char renewed[] = NOT_READY "no member has answered since its renewal";
+static const char corrected[] = NOT_READY "no member has answered since the step of its clock";
 static const char only_newcomers[] = NOT_READY "it has reached only hosts that are joining too";
 static const char learning[] = NOT_READY "it has not finished synchronising with a ready member";
 
@@ -103,10 +106,13 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	/* With a wrong clock, a sync ends although every record was refused. */
 	if (v.alive + v.restarting + v.suspect + v.failed + v.left > 1)
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
-	/* After a common expiry, the first host that is revived is not alone. */
-	if (!v.informed && r->has_old_snapshot && r->synced_at == KITH_NEVER &&
-	    !has_passed(r, in.refusing_until, now))
-		return refusing;
+	/* A first host that refuses the others, as after a common expiry, is not alone. */
+	if (!v.informed && r->has_old_snapshot && r->synced_at == KITH_NEVER) {
+		if (v.clock_ahead_s > KITH_READY_AHEAD_S)
+			return ahead;
+		if (!has_passed(r, in.refusing_until, now))
+			return refusing;
+	}
 	if (v.informed || has_passed(r, cold_start_at(r, node, in, &v), now))
 		return NULL;
 	if (v.learning)
@@ -118,31 +124,63 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	return r->has_old_snapshot ? old_snapshot : no_member;
 }
 
-void kith_readiness_check_expiry(struct kith_readiness *r, const struct kith_node *node,
-				 kith_us now, int64_t unix_s, bool is_clock_trusted)
+static bool is_drop_due(const struct kith_node *node, int64_t unix_s)
 {
 	struct kith_member self;
+
+	kith_node_self(node, &self);
+	return (int64_t)self.certificate_not_after + KITH_RECORD_SLACK_S - KITH_READY_DROP_LEAD_S <
+	       unix_s;
+}
+
+static bool is_dropped(struct kith_readiness *r, const struct kith_node *node,
+		       const struct kith_view *v, kith_us now, struct kith_readiness_clock clock)
+{
+	if (!clock.is_trusted && v->clock_ahead_s > 0)
+		clock.unix_s -= v->clock_ahead_s;
+	if (!r->is_expired)
+		r->expired_at = now;
+	r->is_expired = is_drop_due(node, clock.unix_s);
+	return r->is_expired && v->answered != KITH_NEVER &&
+	       (r->drop_cause != NULL || now - r->expired_at >= KITH_READY_EXPIRED_US);
+}
+
+/* A skew alone does not count, because the others may be wrong, or may have stepped as well. */
+static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith_node *node,
+				     const struct kith_view *v, struct kith_readiness_clock clock)
+{
+	if (clock.stepped_at != r->stepped_at && clock.step_s > KITH_RECORD_SLACK_S) {
+		r->up_before_step = r->up > r->up_before_step ? r->up : r->up_before_step;
+		r->has_booted_unset = clock.step_s > KITH_READY_STEP_MAX_S;
+	}
+	r->stepped_at = clock.stepped_at;
+	r->up = v->alive + v->restarting;
+	if ((r->has_booted_unset || v->clock_ahead_s <= KITH_READY_AHEAD_S) &&
+	    !is_drop_due(node, clock.unix_s))
+		r->up_before_step = 0;
+	return r->up < r->up_before_step;
+}
+
+void kith_readiness_check_time(struct kith_readiness *r, const struct kith_node *node, kith_us now,
+			       struct kith_readiness_clock clock)
+{
+	const char *cause;
 	struct kith_view v;
 
-	if (now - r->expiry_checked_at < KITH_SECOND)
+	if (now - r->time_checked_at < KITH_SECOND && r->up_before_step == 0 &&
+	    clock.stepped_at == r->stepped_at)
 		return;
-	r->expiry_checked_at = now;
-	kith_node_self(node, &self);
+	r->time_checked_at = now;
 	kith_node_view(node, &v);
-	if (!is_clock_trusted && v.clock_ahead_s > 0)
-		unix_s -= v.clock_ahead_s;
-	if ((int64_t)self.certificate_not_after + KITH_RECORD_SLACK_S - KITH_READY_DROP_LEAD_S <
-	    unix_s) {
-		if (!r->is_expired)
-			r->expired_at = now;
-		r->is_expired = true;
-		if (v.answered != KITH_NEVER && now - r->expired_at >= KITH_READY_EXPIRED_US)
-			r->drop_cause = dropped;
-	} else if (r->is_expired) {
-		r->is_expired = false;
-		r->renewed_at = now;
-		r->drop_cause = r->drop_cause != NULL ? renewed : NULL;
-	} else if (r->drop_cause != NULL && v.answered > r->renewed_at) {
+	cause = has_lost_members_to_step(r, node, &v, clock) ? ahead : NULL;
+	if (is_dropped(r, node, &v, now, clock))
+		cause = dropped;
+	if (cause != NULL) {
+		r->drop_cause = cause;
+	} else if (r->drop_cause == dropped || r->drop_cause == ahead) {
+		r->drop_cause = r->drop_cause == dropped ? renewed : corrected;
+		r->mended_at = now;
+	} else if (v.answered != KITH_NEVER && v.answered > r->mended_at) {
 		r->drop_cause = NULL;
 	}
 	if (r->drop_cause != NULL)

@@ -5,7 +5,8 @@
  *
  * The daemon calls kith_readiness_begin() once, and kith_readiness_update() in each turn.
  * A host that has become ready stays so: after a cut, its last view is the best answer. Only the
- * end of its certificate changes that, which kith_readiness_check_expiry() detects.
+ * end of its certificate or a large step of its clock changes that; see
+ * kith_readiness_check_time().
  */
 #ifndef KITH_QUERY_READINESS_H
 #define KITH_QUERY_READINESS_H
@@ -27,14 +28,22 @@
 /* That wait begins this long before the drop. Hosts that expire together then stop answering before
  * they drop each other, and proxies get no empty list. */
 #define KITH_READY_DROP_LEAD_S 180
+/* A clock that is further ahead takes current records for expired: they last 72 hours, with an hour
+ * of slack, and are signed again after 24. */
+#define KITH_READY_AHEAD_S (49 * 3600)
+/* A larger step corrects a host that booted without a clock. */
+#define KITH_READY_STEP_MAX_S (INT64_C(3650) * 86400)
 
 /* All zero is ready, which suits a directory without a daemon. */
 struct kith_readiness {
 	const char *cause; /* static; why the host is not ready, or NULL */
 	bool has_old_snapshot;
 	bool is_expired;
-	const char *drop_cause; /* static; until a member answers the renewed host */
-	kith_us expired_at, renewed_at, expiry_checked_at;
+	const char *drop_cause; /* static; it lasts until a member answers after `mended_at` */
+	kith_us expired_at, mended_at, time_checked_at;
+	kith_us stepped_at;	     /* of the last step that was seen */
+	uint32_t up, up_before_step; /* members that are alive or restarting; 0: no step counts */
+	bool has_booted_unset;	     /* that step was beyond KITH_READY_STEP_MAX_S */
 	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
 	kith_us due;		     /* the next update that time alone calls for */
 };
@@ -48,6 +57,14 @@ struct kith_readiness_inputs {
 	kith_us refusing_until;	  /* KITH_READY_REFUSAL_US after the last such refusal, or 0 */
 };
 
+/* The wall clock. */
+struct kith_readiness_clock {
+	int64_t unix_s;
+	bool is_trusted;    /* by the kernel */
+	int64_t step_s;	    /* its last step; positive is forward */
+	kith_us stepped_at; /* the time of that step */
+};
+
 static inline bool kith_is_ready(const struct kith_readiness *r)
 {
 	return r->cause == NULL;
@@ -57,9 +74,10 @@ static inline bool kith_is_ready(const struct kith_readiness *r)
 void kith_readiness_begin(struct kith_readiness *r, const struct kith_node *node, kith_us now);
 /* Ends the readiness while the members have dropped this host for its expired certificate, because
  * it learns no more changes. An unsynchronised clock that is ahead of the members' does not count.
- * Call it in each turn. */
-void kith_readiness_check_expiry(struct kith_readiness *r, const struct kith_node *node,
-				 kith_us now, int64_t unix_s, bool is_clock_trusted);
+ * Also ends it while this host has lost members to a step of its own clock. Call it in each turn,
+ * before the node's events reach the clients. */
+void kith_readiness_check_time(struct kith_readiness *r, const struct kith_node *node, kith_us now,
+			       struct kith_readiness_clock clock);
 /* Returns true if the host has become ready with this call. */
 bool kith_readiness_update(struct kith_readiness *r, const struct kith_node *node,
 			   struct kith_readiness_inputs in, kith_us now);

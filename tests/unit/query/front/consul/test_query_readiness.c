@@ -171,10 +171,13 @@ static void an_expelled_first_host_is_never_ready_alone(void **state)
 	assert_true(is_ready_after(0));
 }
 
+static struct kith_readiness_clock wall;
+
 static bool is_ready_at(int64_t unix_s, kith_us after_us)
 {
 	http_run(&w, after_us);
-	kith_readiness_check_expiry(readiness, node, w.rpc.t.now, unix_s, false);
+	wall.unix_s = unix_s;
+	kith_readiness_check_time(readiness, node, w.rpc.t.now, wall);
 	return is_ready_after(0);
 }
 
@@ -202,6 +205,52 @@ static void a_dropped_host_is_not_ready_until_its_renewal(void **state)
 	assert_non_null(strstr(readiness->cause, "since its renewal"));
 	node->view.answered = w.rpc.t.now;
 	assert_true(is_ready_at(over_s, KITH_SECOND));
+}
+
+/* Returns whether the host stays ready if it loses one of its peers after the step. */
+static bool outlasts_step(int64_t step_s, int64_t ahead_s, int64_t unix_s)
+{
+	node->view.informed = true;
+	node->members[node->count - 1].status = KITH_STATUS_ALIVE;
+	node->view.clock_ahead_s = 0;
+	assert_true(is_ready_at(0, KITH_SECOND));
+	wall = (struct kith_readiness_clock){.step_s = step_s, .stepped_at = w.rpc.t.now};
+	node->view.clock_ahead_s = ahead_s;
+	assert_true(is_ready_at(unix_s, 1));
+	node->members[node->count - 1].status = KITH_STATUS_SUSPECT;
+	return is_ready_at(unix_s, 1);
+}
+
+static void a_host_that_loses_members_to_its_clock_is_not_ready(void **state)
+{
+	const int64_t far_s = KITH_READY_AHEAD_S + 1;
+	const int64_t over_s = node->members[node->self].certificate_not_after + INT64_C(3601);
+
+	(void)state;
+	(void)fake_node_add(node, "web-3", KITH_STATUS_ALIVE, w.rpc.t.now);
+	assert_true(outlasts_step(1, far_s, 0));	 /* the others are behind */
+	assert_true(outlasts_step(far_s, far_s - 1, 0)); /* it still accepts their records */
+	assert_true(outlasts_step(KITH_READY_STEP_MAX_S + 1, far_s, 0));
+	for (int is_expired = 0; is_expired < 2; is_expired++) {
+		assert_false(is_expired ? outlasts_step(7200, 7200, over_s)
+					: outlasts_step(far_s, far_s, 0));
+		assert_non_null(strstr(readiness->cause, "far ahead"));
+		node->view.clock_ahead_s = 0;
+		assert_false(is_ready_at(0, KITH_SECOND));
+		assert_non_null(strstr(readiness->cause, "no member has answered"));
+		node->view.answered = w.rpc.t.now + 1;
+		assert_true(is_ready_at(0, KITH_SECOND));
+	}
+}
+
+static void a_first_host_whose_clock_is_far_ahead_is_not_alone(void **state)
+{
+	(void)state;
+	inputs.is_first_host = readiness->has_old_snapshot = true;
+	node->view.clock_ahead_s = KITH_READY_AHEAD_S + 1;
+	assert_false(is_ready_after(86400 * KITH_SECOND));
+	node->view.clock_ahead_s = KITH_READY_AHEAD_S;
+	assert_true(is_ready_after(0));
 }
 
 static void a_listed_seed_must_finish_its_sync(void **state)
@@ -345,6 +394,8 @@ int main(void)
 		TEST(a_later_host_whose_seed_led_to_itself_waits_for_members),
 		TEST(so_does_a_first_host_that_remembers_members),
 		TEST(a_dropped_host_is_not_ready_until_its_renewal),
+		TEST(a_host_that_loses_members_to_its_clock_is_not_ready),
+		TEST(a_first_host_whose_clock_is_far_ahead_is_not_alone),
 		TEST(a_first_host_is_not_alone_while_it_refuses_certificates),
 		TEST(refusals_delay_neither_a_new_cluster_nor_a_host_with_a_peer),
 		TEST(an_expelled_first_host_is_never_ready_alone),
