@@ -145,16 +145,23 @@ static bool is_dropped(struct kith_readiness *r, const struct kith_node *node,
 	       (r->drop_cause != NULL || now - r->expired_at >= KITH_READY_EXPIRED_US);
 }
 
+static uint32_t larger(uint32_t a, uint32_t b)
+{
+	return a > b ? a : b;
+}
+
 /* A skew alone does not count, because the others may be wrong, or may have stepped as well. */
 static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith_node *node,
 				     const struct kith_view *v, struct kith_readiness_clock clock)
 {
+	const uint32_t up = v->alive + v->restarting;
+
 	if (clock.stepped_at != r->stepped_at && clock.step_s > KITH_RECORD_SLACK_S) {
-		r->up_before_step = r->up > r->up_before_step ? r->up : r->up_before_step;
+		r->up_before_step = larger(r->up_before_step, larger(r->up, up));
 		r->has_booted_unset = clock.step_s > KITH_READY_STEP_MAX_S;
 	}
 	r->stepped_at = clock.stepped_at;
-	r->up = v->alive + v->restarting;
+	r->up = up;
 	if ((r->has_booted_unset || v->clock_ahead_s <= KITH_READY_AHEAD_S) &&
 	    !is_drop_due(node, clock.unix_s))
 		r->up_before_step = 0;
