@@ -207,9 +207,10 @@ def short_lived_heir():
     first.kith(*vouch, "--days", "36")
     first.kith("renew", "a", "-a", "new.authority")
     fails("an heir for 36 days is refused", first.ask(*retire), "too_short")
-    first.kith(*vouch, "--days", "500")
-    said = first.kith(*retire).stderr
-    check("a longer one succeeds, and its end is named", "The heir lasts until" in said, said)
+    fails("also with --expel", first.ask(*retire, "--expel"), "too_short")
+    said = first.kith(*retire, "--short-heir").stderr
+    check("--short-heir accepts it, and its end is named", "The heir lasts until" in said, said)
+    check("a repeat needs no flag", first.kith(*retire))
 
 
 def unconfirmed_leave():

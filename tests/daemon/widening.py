@@ -187,6 +187,31 @@ def outdated_ticket_file():
     check("a ticket within it needs no warning", said == "", said)
 
 
+def ticket_paths():
+    c = Cluster()
+
+    def limits(path):
+        return re.findall(r"limits: (.*)", c.kith("-q", "ticket", "-a", path).stderr)
+
+    def vouch(name, signer, *words):
+        c.advance()
+        c.kith("authority", "vouch", name, "--vouches", *words, "-a", signer + ".authority")
+
+    vouch("site", "prod", "--name", "s*", "--name", "db-*")
+    shutil.copy("site.authority", "old")
+    vouch("two", "site")
+    vouch("site", "prod", "--name", "s1*", "--name", "c*")
+    check("a ticket keeps the names that both scopes allow", limits("old") == ["name 's1*'"])
+    vouch("new", "prod")
+    shutil.copy("site.authority", "current")
+    vouch("site", "new", "--name", "s2*", "--zone", "y")
+    check("of one parent", limits("old") in (["name 's1*'"], ["name 's2*', zone 'y'"]), limits("old"))
+    check("and all, if one parent allows them", limits("current") == limits("site.authority") == [])
+    c.kith("authority", "retire", c.ask("authority", "vouch", "new", "--vouches", *ROOT)["id"], *ROOT)
+    c.kith("authority", "retire", "--heir", "two.authority", "--expel", "-a", "current")
+    check("a retired parent's scope binds its heir", limits("two.authority") == ["name 's1*'"])
+
+
 def ticket_too_deep():
     c = Cluster()
     c.kith("authority", "pool", "app", "--name", "n*")
@@ -415,4 +440,4 @@ def file_elsewhere():
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
     narrowed_by_successor, unused_keys, incomplete_log, uninstalled_renewer, outdated_ticket_file,
-    ticket_too_deep, abandoned_reissue, unsent_narrowing)
+    ticket_too_deep, abandoned_reissue, unsent_narrowing, ticket_paths)

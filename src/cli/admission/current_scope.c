@@ -27,31 +27,20 @@ static void take_later_scopes(struct chains *x)
 	}
 }
 
-static bool covers_place(const struct kith_vouching *wide, const struct kith_vouching *narrow)
-{
-	return kith_globs_cover(wide->name, narrow->name) &&
-	       (*wide->zone == '\0' || strcmp(wide->zone, narrow->zone) == 0);
-}
-
-/* Opens each delegation to all names and zones, or closes it if it lacks one of the ticket's. */
-static void judge_places(struct kith_chain *chain, const struct kith_vouching *ticket)
+static void allow_any_place(struct kith_chain *chain)
 {
 	for (size_t i = 0; i < chain->count; i++) {
-		struct kith_vouching *scope = &chain->all[i].scope;
-
-		snprintf(scope->name, sizeof(scope->name), "%s",
-			 ticket == NULL || covers_place(scope, ticket) ? "*" : "");
-		scope->zone[0] = '\0';
+		memcpy(chain->all[i].scope.name, "*", sizeof("*"));
+		chain->all[i].scope.zone[0] = '\0';
 	}
 }
 
 /* A certificate without a name stands for a delegation. A retirement has its own refusal. */
-static bool is_narrowed(struct chains *x, struct kith_certificate *cert,
-			const struct kith_vouching *ticket)
+static bool is_narrowed(struct chains *x, struct kith_certificate *cert)
 {
 	if (cert->name[0] == '\0') {
-		judge_places(&x->filed, NULL);
-		judge_places(&x->listed, ticket);
+		allow_any_place(&x->filed);
+		allow_any_place(&x->listed);
 	}
 	memcpy(cert->issuer, x->filed.own.b, sizeof(cert->issuer));
 	return kith_chain_allows(&x->filed, cert) && !kith_chain_allows(&x->listed, cert) &&
@@ -86,24 +75,28 @@ static enum kith_exit read_chains(struct kith_cli *c, const struct kith_authorit
 	return KITH_EXIT_YES;
 }
 
-static enum kith_exit check(struct kith_cli *c, const struct kith_authority_file *f,
-			    struct kith_certificate *cert, const struct kith_vouching *ticket)
+static enum kith_exit refuse(struct kith_cli *c, const struct kith_authority_file *f,
+			     const char *what)
 {
-	struct chains *x;
-	const enum kith_exit got = read_chains(c, f, &x);
-	const bool is_outdated = x != NULL && is_narrowed(x, cert, ticket);
-	const char *delegation =
-		ticket != NULL ? "hosts of this ticket" : "these rights or services";
-
-	free(x);
-	if (!is_outdated)
-		return got;
 	return kith_cli_fail(
 		c, KITH_EXIT_REFUSED, "outside_scope",
 		"get the current file from its parent authority, or stay within the "
 		"scope that kith authority list shows",
 		"the scope of %s or of a parent was narrowed, so the cluster would refuse %s",
-		f->path, cert->name[0] != '\0' ? cert->name : delegation);
+		f->path, what);
+}
+
+static enum kith_exit check(struct kith_cli *c, const struct kith_authority_file *f,
+			    struct kith_certificate *cert)
+{
+	struct chains *x;
+	const enum kith_exit got = read_chains(c, f, &x);
+	const bool is_outdated = x != NULL && is_narrowed(x, cert);
+
+	free(x);
+	if (!is_outdated)
+		return got;
+	return refuse(c, f, cert->name[0] != '\0' ? cert->name : "these rights or services");
 }
 
 enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_authority_file *f,
@@ -114,7 +107,7 @@ enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_au
 	snprintf(cert.name, sizeof(cert.name), "%s", host->name);
 	snprintf(cert.zone, sizeof(cert.zone), "%s", host->zone);
 	snprintf(cert.roles, sizeof(cert.roles), "%s", host->services);
-	return check(c, f, &cert, NULL);
+	return check(c, f, &cert);
 }
 
 enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
@@ -124,21 +117,61 @@ enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
 	struct kith_certificate cert = {.rights = scope->rights};
 
 	snprintf(cert.roles, sizeof(cert.roles), "%s", scope->services);
-	return check(c, f, &cert, NULL);
+	return check(c, f, &cert);
 }
 
-static void narrow_place(const struct kith_chain *chain, struct kith_vouching *ticket)
-{
-	for (size_t i = 0; i < chain->count; i++) {
-		const struct kith_delegation *d = &chain->all[i];
+/* --- a ticket's names and zone --------------------------------------------------------------- */
 
-		if (d->is_anchor || d->is_retired ||
-		    !kith_chain_is_above(chain, &d->id, &chain->own))
+/* Appends each pattern of `from` that `by` covers, if it fits and is not covered yet. */
+static void add_covered(char *out, size_t size, const char *from, const char *by)
+{
+	char pattern[KITH_SCOPE_NAME_MAX + 1];
+
+	for (size_t len; (len = strcspn(from, " ")) > 0; from += len + (from[len] == ' ')) {
+		const size_t used = strlen(out);
+
+		snprintf(pattern, sizeof(pattern), "%.*s", (int)len, from);
+		if (used + (used > 0) + len < size && kith_globs_cover(by, pattern) &&
+		    !kith_globs_cover(out, pattern))
+			snprintf(out + used, size - used, "%s%s", used > 0 ? " " : "", pattern);
+	}
+}
+
+/* Returns false if no name or no zone is left. */
+static bool narrow_place(struct kith_vouching *ticket, const struct kith_vouching *scope)
+{
+	char names[sizeof(ticket->name)] = "";
+
+	add_covered(names, sizeof(names), ticket->name, scope->name);
+	add_covered(names, sizeof(names), scope->name, ticket->name);
+	memcpy(ticket->name, names, sizeof(names));
+	if (*ticket->zone == '\0')
+		memcpy(ticket->zone, scope->zone, sizeof(ticket->zone));
+	return *names != '\0' && (*scope->zone == '\0' || strcmp(scope->zone, ticket->zone) == 0);
+}
+
+static kith_limit_set lacks(const struct kith_vouching *fitted, const struct kith_vouching *other)
+{
+	return kith_limits_widened(kith_limits_of_scope(fitted), kith_limits_of_scope(other));
+}
+
+/* Tries each valid path up from `id`, which `child` has led to. *best gets the first result, or a
+ * later one that covers it; it starts without a name. */
+static void fit(const struct kith_chain *chain, const struct kith_mid *id,
+		const struct kith_mid *child, int depth, const struct kith_vouching *ticket,
+		struct kith_vouching *best)
+{
+	for (size_t i = 0; i < chain->count && depth <= KITH_VOUCHINGS_MAX; i++) {
+		const struct kith_delegation *d = &chain->all[i];
+		struct kith_vouching left = *ticket;
+
+		if (!kith_same_id(&d->id, id) ||
+		    (d->is_retired && (child == NULL || !kith_same_id(&d->heir, child))))
 			continue;
-		if (kith_globs_cover(ticket->name, d->scope.name))
-			memcpy(ticket->name, d->scope.name, sizeof(ticket->name));
-		if (*ticket->zone == '\0')
-			memcpy(ticket->zone, d->scope.zone, sizeof(ticket->zone));
+		if (d->is_anchor && (*best->name == '\0' || lacks(&left, best) == 0))
+			*best = left;
+		else if (!d->is_anchor && narrow_place(&left, &d->scope))
+			fit(chain, &d->by, id, depth + 1, &left, best);
 	}
 }
 
@@ -146,32 +179,26 @@ enum kith_exit kith_current_scope_fit_ticket(struct kith_cli *c,
 					     const struct kith_authority_file *f,
 					     struct kith_vouching *ticket)
 {
-	struct kith_certificate any = {.rights = 0};
-	const struct kith_vouching asked = *ticket;
-	struct kith_vouching fitted = asked;
+	struct kith_vouching fitted = {.until = 0};
 	char text[KITH_LIMITS_TEXT];
 	struct chains *x;
-	bool is_outdated;
-	enum kith_exit got = read_chains(c, f, &x);
+	const enum kith_exit got = read_chains(c, f, &x);
+	const bool is_valid = x != NULL && kith_chain_is_above(&x->listed, NULL, &x->listed.own);
 
-	if (x == NULL)
-		return got;
-	narrow_place(&x->listed, &fitted);
-	is_outdated = is_narrowed(x, &any, &asked);
+	if (is_valid)
+		fit(&x->listed, &x->listed.own, NULL, 0, ticket, &fitted);
 	free(x);
-	if (!is_outdated)
-		return KITH_EXIT_YES;
-	got = check(c, f, &any, &fitted);
-	if (got != KITH_EXIT_YES)
+	if (!is_valid)
 		return got;
-	*ticket = fitted;
+	if (*fitted.name == '\0')
+		return refuse(c, f, "the hosts of this ticket");
+	if (lacks(&fitted, ticket) == 0)
+		return KITH_EXIT_YES;
 	fprintf(c->err,
 		"kith: warning: %s is outdated, so the ticket gets the cluster's limits: %s\n"
 		"      Get the current file from its parent authority.\n",
 		f->path,
-		kith_limits_text(kith_limits_of_scope(ticket),
-				 kith_limits_widened(kith_limits_of_scope(ticket),
-						     kith_limits_of_scope(&asked)),
-				 text));
+		kith_limits_text(kith_limits_of_scope(&fitted), lacks(&fitted, ticket), text));
+	*ticket = fitted;
 	return KITH_EXIT_YES;
 }

@@ -228,16 +228,18 @@ static enum kith_exit check_current(struct retirement *t)
 /* Only the retiring authority can extend its heir, and no certificate outlasts that heir. */
 static enum kith_exit check_heir_lifetime(struct retirement *t)
 {
+	const struct kith_chain *chain = &t->impact->before;
 	char date[KITH_DATE_TEXT];
 
-	if (t->heir == NULL || !kith_same_id(&t->what.target, &t->impact->before.own) ||
+	if (t->heir == NULL || !kith_same_id(&t->what.target, &chain->own) ||
+	    !kith_chain_is_above(chain, NULL, &chain->own) ||
 	    t->heir->scope.until >= kith_vouch_own_scope(t->signer).until ||
 	    t->heir->scope.until >= (int64_t)time(NULL) + HEIR_MIN_S ||
-	    kith_args_has(t->a, "expel"))
+	    kith_args_has(t->a, "short-heir"))
 		return KITH_EXIT_YES;
 	return kith_cli_fail(
 		t->c, KITH_EXIT_REFUSED, "too_short",
-		"repeat its delegation with more --days first, or accept that with --expel",
+		"repeat its delegation with more --days first, or accept that with --short-heir",
 		"the successor lasts only until %s, and its hosts would expire with it",
 		kith_admit_date(t->heir->scope.until, date));
 }

@@ -35,6 +35,7 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"reset-scope", 0, NULL, "vouch, pool, renewer: lift the limits that no flag repeats"},
 	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
 	{"heir", 0, "FILE", "retire: the successor's authority file"},
+	{"short-heir", 0, NULL, "retire: accept a successor that has less than a year left"},
 	{"expel", 0, NULL, "retire, vouch: expel the hosts whose certificates become invalid"},
 	{NULL, 0, NULL, NULL},
 };
