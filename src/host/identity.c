@@ -25,7 +25,7 @@ static enum kith_file_result find_identity(struct kith_idfile *id, const struct 
 		kith_report_add(
 			r, path, 0,
 			"the file needs an existing identity (admit --key), but %s has none; use "
-			"it on the host that made the key",
+			"it on the host that made the key, or add the former file's identity line",
 			state->path);
 		verdict = KITH_FILE_BAD;
 	} else if (result == KITH_FILE_OK && id->has_identity &&

@@ -119,6 +119,23 @@ def expired():
     check("the daemon starts once the clock is right", first.ask("status")["self"]["name"] == "a")
 
 
+def expired_embedded():
+    """Follows "After an expiry" in kith-admission(7)."""
+    clock = Clock("all")
+    first = found(clock, "a")
+    former = first.kith("admit", "app", "--days", "2").stdout
+    clock.set(5)
+    first.start()
+    host, path = Host("app", clock), Path("app/cluster.join")
+    path.parent.mkdir(0o700)
+    path.touch(0o600)
+    key = next(line for line in former.splitlines(True) if line.startswith("identity"))
+    renewed = first.kith("renew", "app", "--file").stdout
+    path.write_text(renewed.replace("127.0.0.1:1\n", first.listen + "\n") + key)
+    if host.embed():
+        check("an expired embedded member returns with its former key", until(lambda: first.sees(host)))
+
+
 def clock_step():
     """The host takes its peer's certificate for expired, and drops that peer."""
     clock, wrong = Clock("all"), Clock("wrong")
@@ -140,4 +157,4 @@ def clock_step():
     check("a clock that jumps ahead and back never empties an answer", answers <= {1, "not_ready"}, answers)
 
 
-run(renewer, storing, expired, clock_step)
+run(renewer, storing, expired, expired_embedded, clock_step)
