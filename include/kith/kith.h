@@ -196,7 +196,7 @@ struct kith_event {
 	enum kith_event_kind kind;
 	struct kith_mid mid;           /* the member, of DROPPED if it is one; zero for others */
 	enum kith_status from, to;     /* statuses before and after, for member events */
-	struct kith_mid by;            /* whose word decided, or zero; PING: helper; LEAVE_DONE: confirmer */
+	struct kith_mid by;            /* whose word decided, or zero; PING: helper; LEAVE_DONE: witness */
 	uint8_t evidence, need;        /* SUSPECT, FAILED: pieces held and needed */
 	struct kith_addr addr;         /* SEED: the address; DROPPED: the source, without a port;
 	                                * PING: that which answered, or is the likeliest; RELAYED: none */
