@@ -119,7 +119,7 @@ enum kith_ready {
 	KITH_READY_YES	    /* the host answers from the view, so its snapshot counts for an hour */
 };
 /* Reports whether the host takes the view for complete. The node cannot decide that alone, because it
- * does not know of seed names without an address. */
+ * does not know of seed names without an address. WAITING after YES also ends kith_view.informed. */
 KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
 
 /* For a host that is cut off and still uses its failed members. While this is on, reap_after does not apply

@@ -47,10 +47,10 @@ void kith_keep_changed(struct kith_daemon *d)
 		set_kept_timer(d);
 }
 
-void kith_keep_ready(struct kith_daemon *d)
+void kith_keep_ready(struct kith_daemon *d, bool is_ready)
 {
-	kith_node_set_ready(d->host.node, KITH_READY_YES);
-	if (d->snapshot.ticket == 0 && !d->directory.readiness.has_old_snapshot)
+	kith_node_set_ready(d->host.node, is_ready ? KITH_READY_YES : KITH_READY_WAITING);
+	if (is_ready && d->snapshot.ticket == 0 && !d->directory.readiness.has_old_snapshot)
 		return; /* no entry on disk denies it */
 	d->snapshot.due = kith_clock_now();
 	set_kept_timer(d);

@@ -4,6 +4,7 @@
 
 import os
 import shutil
+import signal
 from pathlib import Path
 
 from shifted import Clock, Host, check, found, run, until
@@ -139,7 +140,7 @@ def expired_embedded():
 def clock_step():
     """The host takes its peer's certificate for expired, and drops that peer."""
     clock, wrong = Clock("all"), Clock("wrong")
-    first = found(clock, "a")
+    first = found(clock, "a", "--days", "20")
     proxy = admitted(first, wrong, "proxy")
     first.start()
     proxy.start(first)
@@ -151,9 +152,12 @@ def clock_step():
         return reply["error"]["code"] if "error" in reply else sum(s["usable"] for s in reply["services"])
 
     until(lambda: answer() == 1)
-    for days, awaited in (550, "not_ready"), (0, 1):
+    for days, awaited in (550, "not_ready"), (0, 1), (30, "not_ready"):
         wrong.set(days)
         until(lambda: answers.add(last := answer()) or last == awaited)
+    proxy.stop(signal.SIGTERM)
+    proxy.start(first)
+    check("its snapshot does not make it ready", answer() == "not_ready")
     check("a clock that jumps ahead and back never empties an answer", answers <= {1, "not_ready"}, answers)
 
 

@@ -117,6 +117,25 @@ static void the_snapshot_of_a_ready_host_counts_for_an_hour(void **state)
 	assert_false(survivor_resumes(KITH_READY_WAITING, S));
 }
 
+/* kithd does so when a step of its clock costs it members. */
+static void a_withdrawn_readiness_outlasts_a_restart(void **state)
+{
+	struct cluster *c = story_joined(3, 1811);
+	struct kith_view v;
+
+	(void)state;
+	kith_node_set_ready(cluster_node(c, 0), KITH_READY_YES);
+	cluster_run(c, 5 * S);
+	cluster_cut_off(c, 0);
+	kith_node_set_ready(cluster_node(c, 0), KITH_READY_WAITING);
+	cluster_keep(c, 0);
+	cluster_crash(c, 0);
+	cluster_restart(c, 0);
+	kith_node_view(cluster_node(c, 0), &v);
+	assert_false(v.informed);
+	cluster_free(&c);
+}
+
 /* After a day its members are history, but where they were is where they are. */
 static void after_a_day_addresses_are_enough(void **state)
 {
@@ -224,6 +243,7 @@ int main(void)
 		cmocka_unit_test(without_it_nobody_is_found),
 		cmocka_unit_test(it_answers_without_a_network),
 		cmocka_unit_test(the_snapshot_of_a_ready_host_counts_for_an_hour),
+		cmocka_unit_test(a_withdrawn_readiness_outlasts_a_restart),
 		cmocka_unit_test(after_a_day_addresses_are_enough),
 		cmocka_unit_test(all_at_once_find_each_other),
 		cmocka_unit_test(what_happened_meanwhile_is_learnt),

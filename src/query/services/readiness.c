@@ -106,11 +106,11 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 	/* With a wrong clock, a sync ends although every record was refused. */
 	if (v.alive + v.restarting + v.suspect + v.failed + v.left > 1)
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
-	/* A first host that refuses the others, as after a common expiry, is not alone. */
-	if (!v.informed && r->has_old_snapshot && r->synced_at == KITH_NEVER) {
+	/* A host that refuses the others, as after a common expiry, is in no cold start. */
+	if (!v.informed && r->has_old_snapshot) {
 		if (v.clock_ahead_s > KITH_READY_AHEAD_S)
 			return ahead;
-		if (!has_passed(r, in.refusing_until, now))
+		if (r->synced_at == KITH_NEVER && !has_passed(r, in.refusing_until, now))
 			return refusing;
 	}
 	if (v.informed || has_passed(r, cold_start_at(r, node, in, &v), now))
