@@ -250,6 +250,11 @@ def hosts():
     for turn in "a new host gains nothing", "nor does a repeat with the same options":
         c.widens(turn, [], "admit", "e", *LIMITS)
     c.widens("a reinstalled host is compared by its name", LIFTED, "admit", "e")
+    c.kith("admit", "f", "--key", c.key("f"), *LIMITS)
+    c.kith("admit", "f", "--key", c.key("f"))
+    c.widens("a file from the log names its last widening, which may have failed", LIFTED,
+             "renew", "f", "--file")
+    c.widens("but only once", [], "renew", "f", "--file")
 
 
 def over_ssh():

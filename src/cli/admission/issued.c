@@ -170,7 +170,7 @@ bool kith_issued_mentions(const struct kith_authority_file *authority, const str
 
 struct search {
 	const char *name;
-	struct kith_certificate cert;
+	struct kith_certificate cert, former;
 	char id[2 * 16 + 1], key[KITH_KEY_TEXT_LEN + 1];
 	bool is_revoked;
 };
@@ -188,6 +188,7 @@ static void match_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	if (!is_certificate || (!is_same_host && strcmp(words[is_full_id ? ID : NAME], s->name) != 0))
 		return;
 	s->is_revoked &= is_same_host;
+	s->former = s->cert;
 	snprintf(s->id, sizeof(s->id), "%s", words[ID]);
 	snprintf(s->key, sizeof(s->key), "%s", words[KEY]);
 	snprintf(s->cert.name, sizeof(s->cert.name), "%s", words[NAME]);
@@ -195,16 +196,20 @@ static void match_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	snprintf(s->cert.roles, sizeof(s->cert.roles), "%s", words[SERVICES]);
 	if (kith_hex_read(words[RIGHTS], &s->cert.rights, 1) != 0)
 		s->cert.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE;
+	if (!is_same_host)
+		s->former = s->cert;
 }
 
 enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_file *authority,
-				const char *name, const char *key, struct kith_certificate *cert)
+				const char *name, const char *key, struct kith_certificate *cert,
+				struct kith_certificate *former)
 {
 	struct search s = {.name = name};
 	const enum kith_exit got = kith_issued_read(c, authority, NULL, match_entry, &s);
 	char id[sizeof(s.id)] = "";
 	struct kith_mid mid;
 
+	*former = s.former;
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (s.id[0] == '\0' || s.is_revoked)

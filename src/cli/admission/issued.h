@@ -47,8 +47,10 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 bool kith_issued_mentions(const struct kith_authority_file *authority, const struct kith_admit *m);
 
 /* Rebuilds the last certificate that the authority signed for a name or id, without serial and expiry.
- * `key` (or NULL) supplies the public key for an entry of an older release. NO: none, or it is revoked. */
+ * `key` (or NULL) supplies the public key for an entry of an older release. NO: none, or it is revoked.
+ * *former gets the limits of the host's entry before that one, or else the same ones. */
 enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_file *authority,
-				const char *name, const char *key, struct kith_certificate *cert);
+				const char *name, const char *key, struct kith_certificate *cert,
+				struct kith_certificate *former);
 
 #endif

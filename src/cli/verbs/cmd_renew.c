@@ -221,7 +221,8 @@ static enum kith_exit read_chain(struct run *r, bool asks)
 
 /* --- as a file ------------------------------------------------------------------------------- */
 
-static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith_listed *old)
+static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith_listed *old,
+				    struct kith_certificate *former)
 {
 	enum kith_exit got = kith_delivery_find(r->c, name, old);
 
@@ -234,15 +235,31 @@ static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith
 	memset(&r->c->failure, 0, sizeof(r->c->failure));
 	*old = (struct kith_listed){.len = 0};
 	kith_cli_say(r->c, "no reachable kithd lists %s: using the authority's signing log", name);
-	got = kith_issued_find(r->c, &r->authority, name, kith_args_get(r->a, "key"), &old->cert);
+	got = kith_issued_find(r->c, &r->authority, name, kith_args_get(r->a, "key"), &old->cert, former);
 	return got == KITH_EXIT_YES ? read_chain(r, false) : got;
+}
+
+/* The log cannot tell whether its last certificate ever reached the host. */
+static void warn_of_logged_widening(struct run *r, const struct kith_certificate *former,
+				    struct signed_one *s)
+{
+	const struct kith_certificate renewed = kith_admit_certificate(&s->file);
+	const struct kith_limits before = kith_limits_of_host(former);
+	const struct kith_limits after = kith_limits_of_host(&renewed);
+
+	if ((kith_limits_widened(before, after) & ~s->widened) == 0)
+		return;
+	s->widened |= kith_limits_warn(r->c, renewed.name, before, after);
+	fputs("      The signing log's last entry made that change, and its command may have failed.\n",
+	      r->c->err);
 }
 
 static enum kith_exit to_file(struct run *r)
 {
+	struct kith_certificate former;
 	struct kith_listed old;
 	struct signed_one s;
-	enum kith_exit got = find_anywhere(r, r->a->operands[0], &old);
+	enum kith_exit got = find_anywhere(r, r->a->operands[0], &old, &former);
 
 	if (got == KITH_EXIT_YES)
 		got = kith_current_key_check(r->c, &r->authority);
@@ -250,6 +267,8 @@ static enum kith_exit to_file(struct run *r)
 		got = sign(r, &old, &s);
 	if (got != KITH_EXIT_YES)
 		return got;
+	if (old.len == 0)
+		warn_of_logged_widening(r, &former, &s);
 	got = kith_admit_print(r->c, &s.what, &s.file, s.not_after, s.widened);
 	kith_cli_say(r->c,
 		     "The file holds the cluster key and no identity. On %s:\n"
