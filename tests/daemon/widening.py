@@ -212,6 +212,37 @@ def ticket_paths():
     check("a retired parent's scope binds its heir", limits("two.authority") == ["name 's1*'"])
 
 
+def shorter_heir():
+    """The files of inherited keys do not show the heir's limits on time."""
+    for limit, days in (("--days", "368"), 368), (("--certificate-days", "100"), 100):
+        os.mkdir(limit[1])
+        os.chdir(limit[1])
+        shutil.copy("../shifted_clock.so", ".")
+        Path("none.conf").touch()
+        c = Cluster()
+        c.kith("authority", "pool", "app", "--name", "n*")
+        c.kith("authority", "vouch", "site", "--name", "s*")
+        c.renewer("r", *ROOT)
+        c.kith("authority", "vouch", "new", "--vouches", "--external", *limit, *ROOT)
+        c.kith("renew", "a", "--days", "9", *HEIR)
+        c.kith("authority", "retire", "--heir", "new.authority", *ROOT)
+        c.join("n1", c.kith("ticket", "-a", "app.pool").stdout, "-n", "n1")
+        admitted = c.admit("s1", "-a", "site.authority")
+        c.kith("renew", "--auto", "-a", "app.pool")
+        c.kith("renew", "s1", "-a", "site.authority")
+        left = [admitted.ask("status")["self"]["certificate_left_s"] / 86400,
+                Host("n1", c.clock).ask("status")["self"]["certificate_left_s"] / 86400]
+        check(f"{limit[0]}: a pool and a delegate sign up to the heir's limit",
+              all(days - 3 < each <= days for each in left), left)
+        c.first.mock_ssh()
+        c.kith("admit", "s2", "--ssh", "mock", "-a", "site.authority")
+        ends = [line.split("\t")[5][:10] for line in Path("site.issued").read_text().splitlines()[-2:]]
+        check("also for a new host over ssh", ends[0] == ends[1], ends)
+        c.advance(7)
+        check("and a renewer works too", c.ask("renew", "--auto", "-a", "r")["renewed"][0]["name"] == "a")
+        os.chdir("..")
+
+
 def ticket_too_deep():
     c = Cluster()
     c.kith("authority", "pool", "app", "--name", "n*")
@@ -445,4 +476,4 @@ def file_elsewhere():
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
     narrowed_by_successor, unused_keys, incomplete_log, uninstalled_renewer, outdated_ticket_file,
-    ticket_too_deep, abandoned_reissue, unsent_narrowing, ticket_paths)
+    ticket_too_deep, abandoned_reissue, unsent_narrowing, ticket_paths, shorter_heir)

@@ -120,7 +120,7 @@ enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
 	return check(c, f, &cert);
 }
 
-/* --- a ticket's names and zone --------------------------------------------------------------- */
+/* --- what the cluster's delegations leave of a scope ----------------------------------------- */
 
 /* Appends each pattern of `from` that `by` covers, if it fits and is not covered yet. */
 static void add_covered(char *out, size_t size, const char *from, const char *by)
@@ -138,16 +138,20 @@ static void add_covered(char *out, size_t size, const char *from, const char *by
 }
 
 /* Returns false if no name or no zone is left. */
-static bool narrow_place(struct kith_vouching *ticket, const struct kith_vouching *scope)
+static bool narrow(struct kith_vouching *asked, const struct kith_vouching *scope)
 {
-	char names[sizeof(ticket->name)] = "";
+	char names[sizeof(asked->name)] = "";
 
-	add_covered(names, sizeof(names), ticket->name, scope->name);
-	add_covered(names, sizeof(names), scope->name, ticket->name);
-	memcpy(ticket->name, names, sizeof(names));
-	if (*ticket->zone == '\0')
-		memcpy(ticket->zone, scope->zone, sizeof(ticket->zone));
-	return *names != '\0' && (*scope->zone == '\0' || strcmp(scope->zone, ticket->zone) == 0);
+	add_covered(names, sizeof(names), asked->name, scope->name);
+	add_covered(names, sizeof(names), scope->name, asked->name);
+	memcpy(asked->name, names, sizeof(names));
+	if (scope->until < asked->until)
+		asked->until = scope->until;
+	if (scope->hours != 0 && (asked->hours == 0 || scope->hours < asked->hours))
+		asked->hours = scope->hours;
+	if (*asked->zone == '\0')
+		memcpy(asked->zone, scope->zone, sizeof(asked->zone));
+	return *names != '\0' && (*scope->zone == '\0' || strcmp(scope->zone, asked->zone) == 0);
 }
 
 static kith_limit_set lacks(const struct kith_vouching *fitted, const struct kith_vouching *other)
@@ -158,47 +162,78 @@ static kith_limit_set lacks(const struct kith_vouching *fitted, const struct kit
 /* Tries each valid path up from `id`, which `child` has led to. *best gets the first result, or a
  * later one that covers it; it starts without a name. */
 static void fit(const struct kith_chain *chain, const struct kith_mid *id,
-		const struct kith_mid *child, int depth, const struct kith_vouching *ticket,
+		const struct kith_mid *child, int depth, const struct kith_vouching *asked,
 		struct kith_vouching *best)
 {
 	for (size_t i = 0; i < chain->count && depth <= KITH_VOUCHINGS_MAX; i++) {
 		const struct kith_delegation *d = &chain->all[i];
-		struct kith_vouching left = *ticket;
+		struct kith_vouching left = *asked;
 
 		if (!kith_same_id(&d->id, id) ||
 		    (d->is_retired && (child == NULL || !kith_same_id(&d->heir, child))))
 			continue;
-		if (d->is_anchor && (*best->name == '\0' || lacks(&left, best) == 0))
+		if (d->is_anchor &&
+		    (*best->name == '\0' || (lacks(&left, best) == 0 && left.until >= best->until)))
 			*best = left;
-		else if (!d->is_anchor && narrow_place(&left, &d->scope))
+		else if (!d->is_anchor && narrow(&left, &d->scope))
 			fit(chain, &d->by, id, depth + 1, &left, best);
 	}
+}
+
+/* *fitted is `asked` if kithd has no valid path, and has no name if each path excludes it. */
+static enum kith_exit read_fitted(struct kith_cli *c, const struct kith_authority_file *f,
+				  const struct kith_vouching *asked, struct kith_vouching *fitted)
+{
+	struct chains *x;
+	const enum kith_exit got = read_chains(c, f, &x);
+
+	*fitted = *asked;
+	if (x != NULL && kith_chain_is_above(&x->listed, NULL, &x->listed.own)) {
+		*fitted->name = '\0';
+		fit(&x->listed, &x->listed.own, NULL, 0, asked, fitted);
+	}
+	free(x);
+	return got;
+}
+
+enum kith_exit kith_current_scope_limit_dates(struct kith_cli *c,
+					      const struct kith_authority_file *f,
+					      struct kith_admit *host)
+{
+	struct kith_vouching asked = kith_vouch_own_scope(f), fitted;
+	enum kith_exit got;
+
+	if (host->until_max != 0) { /* another kithd has answered before */
+		asked.until = host->until_max;
+		asked.hours = host->hours_max;
+	}
+	if (host->name != NULL)
+		snprintf(asked.name, sizeof(asked.name), "%s", host->name);
+	got = read_fitted(c, f, &asked, &fitted);
+	host->until_max = fitted.until;
+	host->hours_max = fitted.hours;
+	return got;
 }
 
 enum kith_exit kith_current_scope_fit_ticket(struct kith_cli *c,
 					     const struct kith_authority_file *f,
 					     struct kith_vouching *ticket)
 {
-	struct kith_vouching fitted = {.until = 0};
+	struct kith_vouching fitted;
 	char text[KITH_LIMITS_TEXT];
-	struct chains *x;
-	const enum kith_exit got = read_chains(c, f, &x);
-	const bool is_valid = x != NULL && kith_chain_is_above(&x->listed, NULL, &x->listed.own);
+	const enum kith_exit got = read_fitted(c, f, ticket, &fitted);
 
-	if (is_valid)
-		fit(&x->listed, &x->listed.own, NULL, 0, ticket, &fitted);
-	free(x);
-	if (!is_valid)
-		return got;
 	if (*fitted.name == '\0')
 		return refuse(c, f, "the hosts of this ticket");
-	if (lacks(&fitted, ticket) == 0)
-		return KITH_EXIT_YES;
-	fprintf(c->err,
-		"kith: warning: %s is outdated, so the ticket gets the cluster's limits: %s\n"
-		"      Get the current file from its parent authority.\n",
-		f->path,
-		kith_limits_text(kith_limits_of_scope(&fitted), lacks(&fitted, ticket), text));
+	ticket->hours = fitted.hours;
+	if (lacks(&fitted, ticket) != 0)
+		fprintf(c->err,
+			"kith: warning: %s is outdated, so the ticket gets the cluster's limits: "
+			"%s\n"
+			"      Get the current file from its parent authority.\n",
+			f->path,
+			kith_limits_text(kith_limits_of_scope(&fitted), lacks(&fitted, ticket),
+					 text));
 	*ticket = fitted;
-	return KITH_EXIT_YES;
+	return got;
 }

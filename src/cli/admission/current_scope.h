@@ -18,8 +18,13 @@ enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_au
 enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
 						 const struct kith_authority_file *f,
 						 const struct kith_vouching *scope);
-/* Narrows the ticket's names and zone to kithd's later scope, because its hosts choose theirs
- * from them. REFUSED: the ticket asks for other ones. */
+/* Sets the host's until_max and hours_max, because an inherited key's file lacks the heir's limits.
+ * A host without a name stands for all. */
+enum kith_exit kith_current_scope_limit_dates(struct kith_cli *c,
+					      const struct kith_authority_file *f,
+					      struct kith_admit *host);
+/* Narrows the ticket's dates, names and zone to kithd's later scope, because its hosts choose
+ * theirs from them. REFUSED: the ticket asks for other ones. */
 enum kith_exit kith_current_scope_fit_ticket(struct kith_cli *c,
 					     const struct kith_authority_file *f,
 					     struct kith_vouching *ticket);

@@ -315,3 +315,19 @@ kith_limit_set kith_former_warn_host(struct kith_cli *c, const struct kith_signe
 	return kith_limits_warn(c, e->cert.name, kith_limits_of_host(&e->cert),
 				kith_limits_of_host(&cert));
 }
+
+kith_limit_set kith_former_warn_logged(struct kith_cli *c, const struct kith_certificate *former,
+				       const struct kith_idfile *f, kith_limit_set named)
+{
+	const struct kith_certificate cert = kith_admit_certificate(f);
+	const struct kith_limits before = kith_limits_of_host(former);
+	const struct kith_limits after = kith_limits_of_host(&cert);
+
+	if ((kith_limits_widened(before, after) & ~named) == 0)
+		return 0;
+	named = kith_limits_warn(c, cert.name, before, after);
+	fputs("      The signing log's last entry made that change, and its command may have "
+	      "failed.\n",
+	      c->err);
+	return named;
+}

@@ -219,7 +219,9 @@ static enum kith_exit check_authority(struct admission *x)
 	if ((e != NULL && e->kind == KITH_SIGNED_ENDED) ||
 	    (x->host.len > 0 && kith_vouch_is_retired(x->c, &id)))
 		return kith_vouch_refuse_retired(x->c, &id);
-	return x->host.len > 0 ? kith_current_scope_check(x->c, x->authority, x->m) : KITH_EXIT_YES;
+	if (x->host.len == 0 || kith_current_scope_check(x->c, x->authority, x->m) != KITH_EXIT_YES)
+		return x->c->failure.exit;
+	return kith_current_scope_limit_dates(x->c, x->authority, x->m);
 }
 
 static enum kith_exit install_certificate(struct admission *x)

@@ -335,24 +335,28 @@ bool kith_vouch_read(const struct kith_vouching_line *line, struct kith_vouching
 	return kith_vouching_body_read(kith_record_body(line->bytes, &h), v) == 0;
 }
 
-enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority_file *authority,
-				 struct kith_certificate *cert)
+void kith_vouch_shorten(struct kith_certificate *cert, uint32_t until, uint16_t hours)
 {
 	const uint64_t now_s = (uint64_t)time(NULL);
 	const uint64_t from_s = cert->serial / 1000 < now_s ? cert->serial / 1000 : now_s;
+	uint64_t longest = hours > 0 ? from_s + hours * UINT64_C(3600) : until;
 
+	longest = longest < until ? longest : until;
+	cert->not_after = cert->not_after < longest ? cert->not_after : (uint32_t)longest;
+}
+
+enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority_file *authority,
+				 struct kith_certificate *cert)
+{
 	for (unsigned i = 0; i < authority->vouching_count; i++) {
 		char scope[SCOPE_TEXT_MAX];
 		enum kith_scope_fault fault;
 		struct kith_vouching v;
-		uint64_t longest;
 
 		if (!kith_vouch_read(&authority->vouchings[i], &v))
 			return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "copy the file again",
 					     "a delegation in the authority file is malformed");
-		longest = v.hours > 0 ? from_s + v.hours * UINT64_C(3600) : v.until;
-		longest = longest < v.until ? longest : v.until;
-		cert->not_after = cert->not_after < longest ? cert->not_after : (uint32_t)longest;
+		kith_vouch_shorten(cert, v.until, v.hours);
 		fault = kith_scope_judge(&v, cert);
 		if (fault != KITH_SCOPE_NONE)
 			return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope", tell_scope(&v, scope),

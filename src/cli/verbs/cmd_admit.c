@@ -82,7 +82,7 @@ static void tell(struct kith_cli *c, const struct kith_idfile *f)
 }
 
 static enum kith_exit check_file(struct kith_cli *c, const struct kith_authority_file *authority,
-				 const struct kith_admit *m)
+				 struct kith_admit *m)
 {
 	uint8_t key[KITH_KEY_LEN];
 	enum kith_exit got = kith_admit_identity(c, authority->seed, key, NULL);
@@ -91,12 +91,14 @@ static enum kith_exit check_file(struct kith_cli *c, const struct kith_authority
 		got = kith_vouch_check_retired(c, key);
 	if (got == KITH_EXIT_YES)
 		got = kith_current_scope_check(c, authority, m);
+	if (got == KITH_EXIT_YES)
+		got = kith_current_scope_limit_dates(c, authority, m);
 	return got == KITH_EXIT_YES ? kith_current_key_check(c, authority) : got;
 }
 
 /* This verb needs no daemon, so the login of KITH_VIA asks no question and may fail. */
 static enum kith_exit check_key(struct kith_cli *c, const struct kith_args *a,
-				const struct kith_authority_file *authority, const struct kith_admit *m)
+				const struct kith_authority_file *authority, struct kith_admit *m)
 {
 	struct kith_cli remote = *c;
 	struct kith_ssh ssh;
@@ -107,6 +109,22 @@ static enum kith_exit check_key(struct kith_cli *c, const struct kith_args *a,
 		c->failure = remote.failure;
 	kith_ssh_close(&remote);
 	return c->failure.exit;
+}
+
+/* A new host has no kithd that could know the limits of an heir, so this asks another member. */
+static enum kith_exit admit_over_ssh(struct kith_cli *c, const struct kith_args *a,
+				     const struct kith_authority_file *authority, struct kith_admit *m)
+{
+	struct kith_cli member = *c;
+	struct kith_ssh ssh;
+
+	member.json = false;
+	if (authority->vouching_count > 0) {
+		if (kith_ssh_open_default(&member, a, &ssh) == KITH_EXIT_YES)
+			(void)kith_current_scope_limit_dates(&member, authority, m);
+		kith_ssh_close(&member);
+	}
+	return kith_remote_admit(c, a, authority, m);
 }
 
 static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
@@ -164,7 +182,7 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 	apply_defaults(a, &scope, &m);
 	got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
-		got = login != NULL ? kith_remote_admit(c, a, &authority, &m)
+		got = login != NULL ? admit_over_ssh(c, a, &authority, &m)
 				    : print_file(c, a, &authority, &m);
 	kith_authority_wipe(&authority);
 	return got;

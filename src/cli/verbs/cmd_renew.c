@@ -11,6 +11,7 @@
 #include "cli/admission/confirm.h"
 #include "cli/admission/current_key.h"
 #include "cli/admission/current_scope.h"
+#include "cli/admission/former.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/renewer_dates.h"
@@ -52,6 +53,8 @@ struct run {
 	const struct kith_args *a;
 	struct kith_authority_file authority;
 	struct kith_chain *chain; /* owned */
+	struct kith_vouching scope; /* the file's, but it ends with the cluster's path to it */
+	uint16_t hours_max;
 	struct kith_signed log;
 	struct kith_mid *listed; /* owned: all members; NULL if the command names some */
 	size_t listed_count;
@@ -114,7 +117,7 @@ static void warn_not_narrowed(const struct run *r, const struct kith_certificate
 /* Sets the dates of an automatic renewal, and returns whether it is due. */
 static bool set_auto_dates(const struct run *r, const struct kith_certificate *old, struct kith_admit *m)
 {
-	const struct kith_vouching scope = kith_vouch_own_scope(&r->authority);
+	const struct kith_vouching scope = r->scope;
 
 	if (r->chain->is_pool && memcmp(old->issuer, r->chain->own.b, sizeof(old->issuer)) != 0)
 		return kith_renewer_first_dates(old, &scope, m);
@@ -139,6 +142,8 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	kith_text_str(&t, (old->rights & KITH_RIGHT_SERVICE) != 0 && !replaces ? old->roles : "");
 	add_services(r, replaces ? "only-service" : "service", &t);
 	m->is_renewal = true;
+	m->until_max = r->scope.until;
+	m->hours_max = r->hours_max;
 	m->services = s->services;
 	m->zone = old->zone;
 	m->external |= (old->rights & ~m->withheld & KITH_RIGHT_EXTERNAL) != 0 &&
@@ -156,7 +161,7 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 static void explain_date(const struct run *r, const struct kith_certificate *old,
 			 const struct signed_one *s)
 {
-	const struct kith_vouching scope = kith_vouch_own_scope(&r->authority);
+	const struct kith_vouching scope = r->scope;
 	char date[KITH_DATE_TEXT];
 
 	if (s->not_after == scope.until)
@@ -210,7 +215,13 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 static enum kith_exit read_chain(struct run *r, bool asks)
 {
 	enum kith_exit got = asks ? kith_vouch_ask(r->c, NULL, &r->authorities) : KITH_EXIT_YES;
+	struct kith_admit any = {.name = NULL};
 
+	if (got == KITH_EXIT_YES)
+		got = kith_current_scope_limit_dates(r->c, &r->authority, &any);
+	r->scope = kith_vouch_own_scope(&r->authority);
+	r->scope.until = any.until_max;
+	r->hours_max = any.hours_max;
 	if (got == KITH_EXIT_YES && asks)
 		got = kith_signed_read_hosts(r->c, &r->authority, r->listed, r->listed_count, &r->log);
 	if (got == KITH_EXIT_YES)
@@ -239,21 +250,6 @@ static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith
 	return got == KITH_EXIT_YES ? read_chain(r, false) : got;
 }
 
-/* The log cannot tell whether its last certificate ever reached the host. */
-static void warn_of_logged_widening(struct run *r, const struct kith_certificate *former,
-				    struct signed_one *s)
-{
-	const struct kith_certificate renewed = kith_admit_certificate(&s->file);
-	const struct kith_limits before = kith_limits_of_host(former);
-	const struct kith_limits after = kith_limits_of_host(&renewed);
-
-	if ((kith_limits_widened(before, after) & ~s->widened) == 0)
-		return;
-	s->widened |= kith_limits_warn(r->c, renewed.name, before, after);
-	fputs("      The signing log's last entry made that change, and its command may have failed.\n",
-	      r->c->err);
-}
-
 static enum kith_exit to_file(struct run *r)
 {
 	struct kith_certificate former;
@@ -268,7 +264,7 @@ static enum kith_exit to_file(struct run *r)
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (old.len == 0)
-		warn_of_logged_widening(r, &former, &s);
+		s.widened |= kith_former_warn_logged(r->c, &former, &s.file, s.widened);
 	got = kith_admit_print(r->c, &s.what, &s.file, s.not_after, s.widened);
 	kith_cli_say(r->c,
 		     "The file holds the cluster key and no identity. On %s:\n"
@@ -296,7 +292,7 @@ static void explain_skipped(struct run *r, const struct kith_listed *m)
 /* An absent member may return with a newer certificate than the listed one, so it has to wait. */
 static bool is_auto_due(struct run *r, const struct kith_listed *m)
 {
-	const struct kith_vouching scope = kith_vouch_own_scope(&r->authority);
+	const struct kith_vouching scope = r->scope;
 	struct kith_certificate undated = m->cert;
 
 	if (!set_auto_dates(r, &m->cert, &(struct kith_admit){.serial = 0}))
@@ -429,7 +425,7 @@ static enum kith_exit judge_result(struct run *r)
 			"%zu certificate%s cannot be extended: this authority's delegation ends on "
 			"%s",
 			r->stuck, r->stuck == 1 ? "" : "s",
-			kith_admit_date(kith_vouch_own_scope(&r->authority).until, date));
+			kith_admit_date(r->scope.until, date));
 	if (waiting > 0)
 		return kith_cli_fail(r->c, KITH_EXIT_TIMEOUT, "timeout",
 				     "retry when they are reachable, or copy a file to each: kith renew NODE --file",
