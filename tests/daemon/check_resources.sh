@@ -110,6 +110,7 @@ check "and no service changed" is_unchanged
 if [ -x "$KITH_CHECK" ]; then
 	ask a -q register url --check-http "http://127.0.0.1:$(cat "$tmp/port")/" --check-interval 100ms
 	check "an HTTP check passes" passes url
+	until_true logged a 'service=url .*passing' # the log is written after the answer
 	before=$(changes)
 	helper=$(pgrep -P "$(pid a)" -x kith-check)
 	kill -PIPE "$helper"
