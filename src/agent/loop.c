@@ -235,7 +235,8 @@ static void report_clock(struct kith_agent *a, kith_us now)
 		return;
 	a->expiry_warning_due = now + DAY_S * KITH_SECOND;
 	if (self.certificate_not_after < now_s)
-		kith_agent_warn(&a->events, "the certificate of %s has expired; renew it", self.name);
+		kith_agent_warn(&a->events, "the certificate of %s has expired; renew it",
+				self.name);
 	else
 		kith_agent_warn(&a->events, "the certificate of %s ends in %lld hours; renew it",
 				self.name, (long long)(self.certificate_not_after - now_s) / 3600);

@@ -160,6 +160,10 @@ static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith
 		r->up_before_step = larger(r->up_before_step, larger(r->up, up));
 		r->has_booted_unset = clock.step_s > KITH_READY_STEP_MAX_S;
 	}
+	/* A leave or a revocation is no loss. */
+	for (uint32_t left = r->left; left < v->left && r->up_before_step > 0; left++)
+		r->up_before_step--;
+	r->left = v->left;
 	r->stepped_at = clock.stepped_at;
 	r->up = up;
 	if ((r->has_booted_unset || v->clock_ahead_s <= KITH_READY_AHEAD_S) &&

@@ -43,6 +43,7 @@ struct kith_readiness {
 	kith_us expired_at, mended_at, time_checked_at;
 	kith_us stepped_at;	     /* of the last step that was seen */
 	uint32_t up, up_before_step; /* members that are alive or restarting; 0: no step counts */
+	uint32_t left;		     /* members that had left at the last check */
 	bool has_booted_unset;	     /* that step was beyond KITH_READY_STEP_MAX_S */
 	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
 	kith_us due;		     /* the next update that time alone calls for */

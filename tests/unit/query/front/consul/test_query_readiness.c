@@ -208,7 +208,7 @@ static void a_dropped_host_is_not_ready_until_its_renewal(void **state)
 }
 
 /* Returns whether the host stays ready if it loses one of its peers after the step. */
-static bool outlasts_step(int64_t step_s, int64_t ahead_s, int64_t unix_s)
+static bool outlasts_step(int64_t step_s, int64_t ahead_s, int64_t unix_s, enum kith_status to)
 {
 	node->view.informed = true;
 	node->members[node->count - 1].status = KITH_STATUS_ALIVE;
@@ -217,23 +217,25 @@ static bool outlasts_step(int64_t step_s, int64_t ahead_s, int64_t unix_s)
 	wall = (struct kith_readiness_clock){.step_s = step_s, .stepped_at = w.rpc.t.now};
 	node->view.clock_ahead_s = ahead_s;
 	assert_true(is_ready_at(unix_s, 1));
-	node->members[node->count - 1].status = KITH_STATUS_SUSPECT;
+	node->members[node->count - 1].status = to;
 	return is_ready_at(unix_s, 1);
 }
 
 static void a_host_that_loses_members_to_its_clock_is_not_ready(void **state)
 {
+	const enum kith_status lost = KITH_STATUS_SUSPECT;
 	const int64_t far_s = KITH_READY_AHEAD_S + 1;
 	const int64_t over_s = node->members[node->self].certificate_not_after + INT64_C(3601);
 
 	(void)state;
 	(void)fake_node_add(node, "web-3", KITH_STATUS_ALIVE, w.rpc.t.now);
-	assert_true(outlasts_step(1, far_s, 0));	 /* the others are behind */
-	assert_true(outlasts_step(far_s, far_s - 1, 0)); /* it still accepts their records */
-	assert_true(outlasts_step(KITH_READY_STEP_MAX_S + 1, far_s, 0));
+	assert_true(outlasts_step(1, far_s, 0, lost));	       /* the others are behind */
+	assert_true(outlasts_step(far_s, far_s - 1, 0, lost)); /* it still accepts their records */
+	assert_true(outlasts_step(KITH_READY_STEP_MAX_S + 1, far_s, 0, lost));
+	assert_true(outlasts_step(far_s, far_s, 0, KITH_STATUS_LEFT));
 	for (int is_expired = 0; is_expired < 2; is_expired++) {
-		assert_false(is_expired ? outlasts_step(7200, 7200, over_s)
-					: outlasts_step(far_s, far_s, 0));
+		assert_false(is_expired ? outlasts_step(7200, 7200, over_s, lost)
+					: outlasts_step(far_s, far_s, 0, lost));
 		assert_non_null(strstr(readiness->cause, "far ahead"));
 		node->view.clock_ahead_s = 0;
 		assert_false(is_ready_at(0, KITH_SECOND));
