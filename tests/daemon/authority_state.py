@@ -204,13 +204,12 @@ def short_lived_heir():
     clock, first = cluster()
     vouch = ("authority", "vouch", "new", "--vouches", "--external", *ROOT)
     retire = ("authority", "retire", "--heir", "new.authority", *ROOT)
-    first.kith(*vouch, "--days", "36")
+    for days in 36, 500:
+        said = first.kith("-q", *vouch, "--days", str(days)).stderr
+        check(f"only a short successor warns: {days} days", ("raise --days" in said) == (days == 36), said)
     first.kith("renew", "a", "-a", "new.authority")
-    fails("an heir for 36 days is refused", first.ask(*retire), "too_short")
-    fails("also with --expel", first.ask(*retire, "--expel"), "too_short")
-    said = first.kith(*retire, "--short-heir").stderr
-    check("--short-heir accepts it, and its end is named", "The heir lasts until" in said, said)
-    check("a repeat needs no flag", first.kith(*retire))
+    said = first.kith(*retire).stderr
+    check("the retirement names the heir's end", "The heir lasts until" in said, said)
 
 
 def unconfirmed_leave():

@@ -12,9 +12,6 @@
 
 #include <time.h>
 
-/* A year, less a day for the replacement itself. */
-enum { HEIR_MIN_S = 364 * 86400 };
-
 struct retirement {
 	struct kith_cli *c;
 	const struct kith_args *a;
@@ -225,25 +222,6 @@ static enum kith_exit check_current(struct retirement *t)
 	return KITH_EXIT_YES;
 }
 
-/* Only the retiring authority can extend its heir, and no certificate outlasts that heir. */
-static enum kith_exit check_heir_lifetime(struct retirement *t)
-{
-	const struct kith_chain *chain = &t->impact->before;
-	char date[KITH_DATE_TEXT];
-
-	if (t->heir == NULL || !kith_same_id(&t->what.target, &chain->own) ||
-	    !kith_chain_is_above(chain, NULL, &chain->own) ||
-	    t->heir->scope.until >= kith_vouch_own_scope(t->signer).until ||
-	    t->heir->scope.until >= (int64_t)time(NULL) + HEIR_MIN_S ||
-	    kith_args_has(t->a, "short-heir"))
-		return KITH_EXIT_YES;
-	return kith_cli_fail(
-		t->c, KITH_EXIT_REFUSED, "too_short",
-		"repeat its delegation with more --days first, or accept that with --short-heir",
-		"the successor lasts only until %s, and its hosts would expire with it",
-		kith_admit_date(t->heir->scope.until, date));
-}
-
 static enum kith_exit check_delegations(struct retirement *t)
 {
 	char id_text[KITH_ID_TEXT], hint[200];
@@ -422,8 +400,6 @@ static enum kith_exit check(struct retirement *t)
 	x->after = x->before;
 	kith_chain_retire(&x->after, &t->what);
 	got = check_current(t);
-	if (got == KITH_EXIT_YES)
-		got = check_heir_lifetime(t);
 	if (got == KITH_EXIT_YES)
 		got = check_delegations(t);
 	if (got == KITH_EXIT_YES)

@@ -16,6 +16,7 @@
 #include "cli/admission/vouch.h"
 
 #include <string.h>
+#include <time.h>
 
 enum { DAY_S = 24 * 3600, CERTIFICATE_DAYS_MAX = UINT16_MAX / 24 };
 
@@ -35,7 +36,6 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"reset-scope", 0, NULL, "vouch, pool, renewer: lift the limits that no flag repeats"},
 	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
 	{"heir", 0, "FILE", "retire: the successor's authority file"},
-	{"short-heir", 0, NULL, "retire: accept a successor that has less than a year left"},
 	{"expel", 0, NULL, "retire, vouch: expel the hosts whose certificates become invalid"},
 	{NULL, 0, NULL, NULL},
 };
@@ -295,6 +295,20 @@ static void warn_of_depth(struct kith_cli *c, const struct kith_authority_file *
 				 : "it can create no renewer, ticket or heir");
 }
 
+static void warn_of_succession(struct kith_cli *c, const struct kith_authority_file *f,
+			       const struct kith_vouching *v, const struct kith_authority_file *parent)
+{
+	char date[KITH_DATE_TEXT];
+
+	warn_of_depth(c, f);
+	if (v->until < kith_vouch_own_scope(parent).until &&
+	    v->until < (int64_t)time(NULL) + (int64_t)KITH_ADMIT_DAYS * DAY_S)
+		fprintf(c->err,
+			"kith: warning: %s ends on %s, and no host can outlast it\n"
+			"      Before you make it an heir, raise --days: a retired authority cannot.\n",
+			f->path, kith_admit_date(v->until, date));
+}
+
 static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 			    const struct kith_authority_file *authority)
 {
@@ -351,7 +365,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES && impact != NULL && impact->count > 0)
 		kith_cli_say(c, "A wider scope could let these hosts return. To prevent that: kith revoke ID");
 	if (got == KITH_EXIT_YES && !is_pool && (v.flags & KITH_VOUCH_VOUCHES) != 0)
-		warn_of_depth(c, &f);
+		warn_of_succession(c, &f, &v, authority);
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES) {
 		warn_of_keys_below(c, impact, &id, &v);
