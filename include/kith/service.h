@@ -116,10 +116,11 @@ KITH_API const char *kith_service_health_name(enum kith_service_health h);
 enum kith_ready {
 	KITH_READY_UNKNOWN, /* the default: a sync makes the peer informed once this node has joined */
 	KITH_READY_WAITING, /* the view may lack the cluster: no peer becomes informed before this node */
-	KITH_READY_YES	    /* the host answers from the view, so its snapshot counts for an hour */
+	KITH_READY_YES,	    /* the host answers from the view, so its snapshot counts for an hour */
+	KITH_READY_NO	    /* as WAITING, but the view is wrong, so no sync makes the node informed */
 };
 /* Reports whether the host takes the view for complete. The node cannot decide that alone, because it
- * does not know of seed names without an address. WAITING after YES also ends kith_view.informed. */
+ * does not know of seed names without an address. */
 KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
 
 /* For a host that is cut off and still uses its failed members. While this is on, reap_after does not apply

@@ -47,10 +47,13 @@ void kith_keep_changed(struct kith_daemon *d)
 		set_kept_timer(d);
 }
 
-void kith_keep_ready(struct kith_daemon *d, bool is_ready)
+void kith_keep_ready(struct kith_daemon *d)
 {
-	kith_node_set_ready(d->host.node, is_ready ? KITH_READY_YES : KITH_READY_WAITING);
-	if (is_ready && d->snapshot.ticket == 0 && !d->directory.readiness.has_old_snapshot)
+	const struct kith_readiness *r = &d->directory.readiness;
+	const enum kith_ready ready = kith_is_ready(r) ? KITH_READY_YES : KITH_READY_WAITING;
+
+	kith_node_set_ready(d->host.node, kith_readiness_doubts_view(r) ? KITH_READY_NO : ready);
+	if (!kith_readiness_doubts_view(r) && d->snapshot.ticket == 0 && !r->has_old_snapshot)
 		return; /* no entry on disk denies it */
 	d->snapshot.due = kith_clock_now();
 	set_kept_timer(d);

@@ -102,11 +102,12 @@ static void check_time(struct kith_daemon *d)
 						   .is_trusted = d->is_clock_trusted,
 						   .step_s = d->app.clock_step_s,
 						   .stepped_at = d->app.clock_stepped};
-	const bool was_ready = kith_is_ready(&d->directory.readiness);
+	struct kith_readiness *r = &d->directory.readiness;
+	const bool had_doubts = kith_readiness_doubts_view(r);
 
-	kith_readiness_check_time(&d->directory.readiness, d->host.node, t.now, clock);
-	if (was_ready && !kith_is_ready(&d->directory.readiness))
-		kith_keep_ready(d, false);
+	kith_readiness_check_time(r, d->host.node, t.now, clock);
+	if (had_doubts != kith_readiness_doubts_view(r))
+		kith_keep_ready(d);
 }
 
 static void update_readiness(struct kith_daemon *d)
@@ -121,7 +122,7 @@ static void update_readiness(struct kith_daemon *d)
 	in.is_listed_unsigned = d->directory.local != NULL;
 	if (!kith_app_update_readiness(&d->app, kith_control_time(), in))
 		return;
-	kith_keep_ready(d, true);
+	kith_keep_ready(d);
 	kith_handover_serve(d->host.loop);
 }
 

@@ -161,4 +161,21 @@ def clock_step():
     check("a clock that jumps ahead and back never empties an answer", answers <= {1, "not_ready"}, answers)
 
 
-run(renewer, storing, expired, expired_embedded, clock_step)
+def restart_after_step():
+    """The restart comes before the host has lost a member."""
+    clock, wrong = Clock("all"), Clock("wrong")
+    first = found(clock, "a")
+    proxy = admitted(first, wrong, "proxy")
+    first.start()
+    proxy.start(first)
+    proxy.kith("wait", "ready")
+    wrong.set(10)
+    proxy.ask("status")  # a turn, in which kithd notices the step
+    proxy.stop(signal.SIGTERM)
+    proxy.start(first)
+    check("a snapshot with a wrong date makes no host ready", not proxy.ask("status")["sync"]["ready"])
+    wrong.set(0)
+    check("the right time does", proxy.kith("wait", "ready", "--for", "30s"))
+
+
+run(restart_after_step, renewer, storing, expired, expired_embedded, clock_step)

@@ -126,8 +126,9 @@ static void a_withdrawn_readiness_outlasts_a_restart(void **state)
 	(void)state;
 	kith_node_set_ready(cluster_node(c, 0), KITH_READY_YES);
 	cluster_run(c, 5 * S);
-	cluster_cut_off(c, 0);
-	kith_node_set_ready(cluster_node(c, 0), KITH_READY_WAITING);
+	kith_node_set_ready(cluster_node(c, 0), KITH_READY_NO);
+	cluster_join(c, 0, 1); /* a ready member does not mend the view */
+	cluster_run(c, 5 * S);
 	cluster_keep(c, 0);
 	cluster_crash(c, 0);
 	cluster_restart(c, 0);

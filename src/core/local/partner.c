@@ -263,7 +263,8 @@ uint32_t kith_partner_hello_flags(const struct kith_node *n)
 
 bool kith_partner_is_waiting(const struct kith_node *n)
 {
-	return n->partners->ready == KITH_READY_WAITING && !n->partners->is_informed;
+	return n->partners->ready == KITH_READY_NO ||
+	       (n->partners->ready == KITH_READY_WAITING && !n->partners->is_informed);
 }
 
 void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint32_t news, bool is_ours)

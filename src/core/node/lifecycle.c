@@ -70,7 +70,7 @@ void kith_node_set_ready(struct kith_node *n, enum kith_ready ready)
 {
 	if (ready != n->partners->ready)
 		n->kept->marked = 0; /* the next snapshot gets a new mark */
-	if (ready == KITH_READY_WAITING && n->partners->ready == KITH_READY_YES)
+	if (ready == KITH_READY_NO)
 		n->partners->is_informed = false;
 	n->partners->ready = ready;
 }

@@ -62,7 +62,7 @@ static enum kith_seed_result stream_failure(const struct kith_stream *s)
 static void synced(struct kith_node *n, const struct kith_stream *s, enum kith_seed_result result)
 {
 	/* A wrong clock makes the node refuse all records, including that of the peer. */
-	if (result != KITH_SEED_EXPIRED)
+	if (result != KITH_SEED_EXPIRED && n->partners->ready != KITH_READY_NO)
 		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
 	kith_join_hurry(n);
 	if (!n->partners->is_joined)

@@ -108,7 +108,9 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
 	/* A host that refuses the others, as after a common expiry, is in no cold start. */
 	if (!v.informed && r->has_old_snapshot) {
-		if (v.clock_ahead_s > KITH_READY_AHEAD_S)
+		if (v.clock_ahead_s > KITH_READY_AHEAD_S && v.synced != KITH_NEVER &&
+		    !has_passed(r, kith_us_max(v.synced + KITH_READY_REFUSAL_US, in.refusing_until),
+				now))
 			return ahead;
 		if (r->synced_at == KITH_NEVER && !has_passed(r, in.refusing_until, now))
 			return refusing;
@@ -154,22 +156,20 @@ static uint32_t larger(uint32_t a, uint32_t b)
 static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith_node *node,
 				     const struct kith_view *v, struct kith_readiness_clock clock)
 {
-	const uint32_t up = v->alive + v->restarting;
-
 	if (clock.stepped_at != r->stepped_at && clock.step_s > KITH_RECORD_SLACK_S) {
-		r->up_before_step = larger(r->up_before_step, larger(r->up, up));
+		r->alive_before_step = larger(r->alive_before_step, larger(r->alive, v->alive));
 		r->has_booted_unset = clock.step_s > KITH_READY_STEP_MAX_S;
 	}
 	/* A leave or a revocation is no loss. */
-	for (uint32_t left = r->left; left < v->left && r->up_before_step > 0; left++)
-		r->up_before_step--;
+	for (uint32_t left = r->left; left < v->left && r->alive_before_step > 0; left++)
+		r->alive_before_step--;
 	r->left = v->left;
 	r->stepped_at = clock.stepped_at;
-	r->up = up;
+	r->alive = v->alive;
 	if ((r->has_booted_unset || v->clock_ahead_s <= KITH_READY_AHEAD_S) &&
 	    !is_drop_due(node, clock.unix_s))
-		r->up_before_step = 0;
-	return r->up < r->up_before_step;
+		r->alive_before_step = 0;
+	return v->alive + v->restarting < r->alive_before_step;
 }
 
 void kith_readiness_check_time(struct kith_readiness *r, const struct kith_node *node, kith_us now,
@@ -178,7 +178,7 @@ void kith_readiness_check_time(struct kith_readiness *r, const struct kith_node 
 	const char *cause;
 	struct kith_view v;
 
-	if (now - r->time_checked_at < KITH_SECOND && r->up_before_step == 0 &&
+	if (now - r->time_checked_at < KITH_SECOND && r->alive_before_step == 0 &&
 	    clock.stepped_at == r->stepped_at)
 		return;
 	r->time_checked_at = now;

@@ -42,8 +42,8 @@ struct kith_readiness {
 	const char *drop_cause; /* static; it lasts until a member answers after `mended_at` */
 	kith_us expired_at, mended_at, time_checked_at;
 	kith_us stepped_at;	     /* of the last step that was seen */
-	uint32_t up, up_before_step; /* members that are alive or restarting; 0: no step counts */
-	uint32_t left;		     /* members that had left at the last check */
+	uint32_t alive_before_step;  /* 0 while no step counts */
+	uint32_t alive, left;	     /* members at the last check */
 	bool has_booted_unset;	     /* that step was beyond KITH_READY_STEP_MAX_S */
 	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
 	kith_us due;		     /* the next update that time alone calls for */
@@ -69,6 +69,13 @@ struct kith_readiness_clock {
 static inline bool kith_is_ready(const struct kith_readiness *r)
 {
 	return r->cause == NULL;
+}
+
+/* Returns whether neither peers nor the next start may rely on the view. That begins with the step
+ * of the clock, because a restart would drop at once the records that this process still has. */
+static inline bool kith_readiness_doubts_view(const struct kith_readiness *r)
+{
+	return r->drop_cause != NULL || r->alive_before_step > 0;
 }
 
 /* Call it after the node has restored its snapshot, and before it gets local services. */

@@ -250,9 +250,9 @@ static void a_first_host_whose_clock_is_far_ahead_is_not_alone(void **state)
 	(void)state;
 	inputs.is_first_host = readiness->has_old_snapshot = true;
 	node->view.clock_ahead_s = KITH_READY_AHEAD_S + 1;
-	assert_false(is_ready_after(86400 * KITH_SECOND));
-	node->view.clock_ahead_s = KITH_READY_AHEAD_S;
-	assert_true(is_ready_after(0));
+	node->view.synced = w.rpc.t.now;
+	assert_false(is_ready_after(KITH_READY_REFUSAL_US - 1));
+	assert_true(is_ready_after(1)); /* the host with the other clock has gone */
 }
 
 static void a_listed_seed_must_finish_its_sync(void **state)
