@@ -74,6 +74,32 @@ bool kith_globs_cover(const char *wide, const char *narrow)
 	return true;
 }
 
+/* Compares from the first or the last byte, up to a star or the end of either. */
+static bool ends_agree(struct kith_bytes a, struct kith_bytes b, bool is_backward)
+{
+	for (size_t i = 0; i < a.len && i < b.len; i++) {
+		const uint8_t x = a.p[is_backward ? a.len - 1 - i : i];
+		const uint8_t y = b.p[is_backward ? b.len - 1 - i : i];
+
+		if (x == '*' || y == '*')
+			return true;
+		if (x != y && x != '?' && y != '?')
+			return false;
+	}
+	return true;
+}
+
+bool kith_globs_may_overlap(const char *a, const char *b)
+{
+	struct kith_bytes x, y;
+
+	while (next_glob(&a, &x))
+		for (const char *rest = b; next_glob(&rest, &y);)
+			if (ends_agree(x, y, false) && ends_agree(x, y, true))
+				return true;
+	return false;
+}
+
 bool kith_globs_are_valid(const char *globs)
 {
 	const size_t len = strlen(globs);

@@ -185,6 +185,16 @@ def outdated_ticket_file():
               done.returncode == REFUSED and not done.stdout and "narrowed" in done.stderr, done.stderr)
     said = c.kith("-q", "ticket", "--name", "n-a1*", "--zone", "z", "-a", "old").stderr
     check("a ticket within it needs no warning", said == "", said)
+    check("nor is one refused that only overlaps it", c.kith("ticket", "--name", "n*1", "-a", "old"))
+
+
+def two_parents():
+    c = Cluster()
+    c.kith("authority", "vouch", "site", "--days", "30", *ROOT)
+    c.kith("authority", "vouch", "new", "--vouches", "--external", "--certificate-days", "100", *ROOT)
+    c.kith("authority", "vouch", "site", "--days", "300", *HEIR)
+    left_s = c.admit("s", "-a", "site.authority").ask("status")["self"]["certificate_left_s"]
+    check("a delegate signs for as long as any parent allows", 99 < left_s / 86400 <= 100, left_s)
 
 
 def ticket_paths():
@@ -225,7 +235,10 @@ def shorter_heir():
         c.renewer("r", *ROOT)
         c.kith("authority", "vouch", "new", "--vouches", "--external", *limit, *ROOT)
         c.kith("renew", "a", "--days", "9", *HEIR)
-        c.kith("authority", "retire", "--heir", "new.authority", *ROOT)
+        tickets = [c.ask("ticket", "--ttl", ttl, *ROOT)["ticket"] for ttl in ("400d", "7d")]
+        said = c.kith("authority", "retire", "--heir", "new.authority", *ROOT).stderr
+        check("the retirement names a ticket whose new hosts would outlast the limit",
+              re.findall(r"new hosts of ticket (\w+)", said) == tickets[:1], said)
         c.join("n1", c.kith("ticket", "-a", "app.pool").stdout, "-n", "n1")
         admitted = c.admit("s1", "-a", "site.authority")
         c.kith("renew", "--auto", "-a", "app.pool")
@@ -285,7 +298,7 @@ def hosts():
     c.kith("admit", "f", "--key", c.key("f"))
     c.widens("a file from the log names its last widening, which may have failed", LIFTED,
              "renew", "f", "--file")
-    c.widens("but only once", [], "renew", "f", "--file")
+    c.widens("also in a repeat", LIFTED, "renew", "f", "--file")
 
 
 def over_ssh():
@@ -476,4 +489,4 @@ def file_elsewhere():
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
     narrowed_by_successor, unused_keys, incomplete_log, uninstalled_renewer, outdated_ticket_file,
-    ticket_too_deep, abandoned_reissue, unsent_narrowing, ticket_paths, shorter_heir)
+    ticket_too_deep, abandoned_reissue, unsent_narrowing, ticket_paths, shorter_heir, two_parents)

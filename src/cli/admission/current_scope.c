@@ -144,6 +144,8 @@ static bool narrow(struct kith_vouching *asked, const struct kith_vouching *scop
 
 	add_covered(names, sizeof(names), asked->name, scope->name);
 	add_covered(names, sizeof(names), scope->name, asked->name);
+	if (*names == '\0' && kith_globs_may_overlap(asked->name, scope->name))
+		memcpy(names, asked->name, sizeof(names));
 	memcpy(asked->name, names, sizeof(names));
 	if (scope->until < asked->until)
 		asked->until = scope->until;
@@ -159,8 +161,23 @@ static kith_limit_set lacks(const struct kith_vouching *fitted, const struct kit
 	return kith_limits_widened(kith_limits_of_scope(fitted), kith_limits_of_scope(other));
 }
 
-/* Tries each valid path up from `id`, which `child` has led to. *best gets the first result, or a
- * later one that covers it; it starts without a name. */
+/* *best takes the widest names and zone of any path, and the latest end of any path. */
+static void take_path(struct kith_vouching *best, const struct kith_vouching *path)
+{
+	const bool is_first = *best->name == '\0';
+
+	if (is_first || kith_vouch_end_s(path) > kith_vouch_end_s(best)) {
+		best->until = path->until;
+		best->hours = path->hours;
+	}
+	if (is_first || (kith_globs_cover(path->name, best->name) &&
+			 (*path->zone == '\0' || strcmp(path->zone, best->zone) == 0))) {
+		memcpy(best->name, path->name, sizeof(best->name));
+		memcpy(best->zone, path->zone, sizeof(best->zone));
+	}
+}
+
+/* Tries each valid path up from `id`, which `child` has led to. *best starts without a name. */
 static void fit(const struct kith_chain *chain, const struct kith_mid *id,
 		const struct kith_mid *child, int depth, const struct kith_vouching *asked,
 		struct kith_vouching *best)
@@ -172,10 +189,9 @@ static void fit(const struct kith_chain *chain, const struct kith_mid *id,
 		if (!kith_same_id(&d->id, id) ||
 		    (d->is_retired && (child == NULL || !kith_same_id(&d->heir, child))))
 			continue;
-		if (d->is_anchor &&
-		    (*best->name == '\0' || (lacks(&left, best) == 0 && left.until >= best->until)))
-			*best = left;
-		else if (!d->is_anchor && narrow(&left, &d->scope))
+		if (d->is_anchor)
+			take_path(best, &left);
+		else if (narrow(&left, &d->scope))
 			fit(chain, &d->by, id, depth + 1, &left, best);
 	}
 }

@@ -326,8 +326,6 @@ kith_limit_set kith_former_warn_logged(struct kith_cli *c, const struct kith_cer
 	if ((kith_limits_widened(before, after) & ~named) == 0)
 		return 0;
 	named = kith_limits_warn(c, cert.name, before, after);
-	fputs("      The signing log's last entry made that change, and its command may have "
-	      "failed.\n",
-	      c->err);
+	fputs("      The signing log has that change, but its command may have failed.\n", c->err);
 	return named;
 }

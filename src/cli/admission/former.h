@@ -43,8 +43,8 @@ void kith_former_keep(struct kith_cli *c, const struct kith_args *a, const char 
  */
 kith_limit_set kith_former_warn_host(struct kith_cli *c, const struct kith_signed *log,
 				     const struct kith_idfile *f);
-/* Names what the file adds to the log's last entry but one, unless `named` has all that. The last
- * entry may never have reached the host. */
+/* Names what the file adds to the limits before the log's last change, unless `named` has all that.
+ * That change may never have reached the host. */
 kith_limit_set kith_former_warn_logged(struct kith_cli *c, const struct kith_certificate *former,
 				       const struct kith_idfile *f, kith_limit_set named);
 

@@ -181,6 +181,7 @@ static void match_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	const bool is_certificate = strcmp(words[WHAT], "admitted") == 0 || strcmp(words[WHAT], "renewed") == 0;
 	struct search *s = ctx;
 	const bool is_same_host = strcmp(words[ID], s->id) == 0;
+	struct kith_certificate before;
 	struct kith_mid mid;
 	const bool is_full_id = kith_hex_read(s->name, mid.b, sizeof(mid.b)) == 0;
 
@@ -188,7 +189,7 @@ static void match_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	if (!is_certificate || (!is_same_host && strcmp(words[is_full_id ? ID : NAME], s->name) != 0))
 		return;
 	s->is_revoked &= is_same_host;
-	s->former = s->cert;
+	before = s->cert;
 	snprintf(s->id, sizeof(s->id), "%s", words[ID]);
 	snprintf(s->key, sizeof(s->key), "%s", words[KEY]);
 	snprintf(s->cert.name, sizeof(s->cert.name), "%s", words[NAME]);
@@ -198,6 +199,9 @@ static void match_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 		s->cert.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE;
 	if (!is_same_host)
 		s->former = s->cert;
+	else if (before.rights != s->cert.rights || strcmp(before.roles, s->cert.roles) != 0 ||
+		 strcmp(before.zone, s->cert.zone) != 0)
+		s->former = before;
 }
 
 enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_file *authority,

@@ -48,7 +48,7 @@ bool kith_issued_mentions(const struct kith_authority_file *authority, const str
 
 /* Rebuilds the last certificate that the authority signed for a name or id, without serial and expiry.
  * `key` (or NULL) supplies the public key for an entry of an older release. NO: none, or it is revoked.
- * *former gets the limits of the host's entry before that one, or else the same ones. */
+ * *former gets the limits that the host had before their last change, or else the same ones. */
 enum kith_exit kith_issued_find(struct kith_cli *c, const struct kith_authority_file *authority,
 				const char *name, const char *key, struct kith_certificate *cert,
 				struct kith_certificate *former);

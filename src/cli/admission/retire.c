@@ -341,6 +341,28 @@ static void warn_if_wider_than_heirs(const struct retirement *t, const struct ki
 				       kith_limits_of_scope(scope));
 }
 
+/* A host signs its own certificate by the ticket's file, which lacks the heir's limits on time. */
+static void warn_of_long_tickets(const struct retirement *t)
+{
+	const struct kith_chain *chain = &t->impact->before;
+	char id_text[KITH_ID_TEXT];
+
+	for (size_t i = 0; t->heir != NULL && i < chain->count; i++) {
+		const struct kith_delegation *d = &chain->all[i];
+
+		if (d->scope.flags != KITH_VOUCH_TICKET || d->is_retired ||
+		    kith_vouch_end_s(&d->scope) <= kith_vouch_end_s(&t->heir->scope) ||
+		    !kith_chain_is_above(chain, &t->what.target, &d->id))
+			continue;
+		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
+		fprintf(t->c->err,
+			"kith: warning: new hosts of ticket %s may sign for longer than the heir "
+			"allows\n"
+			"      The members would refuse them, so create a new ticket.\n",
+			id_text);
+	}
+}
+
 static enum kith_exit inherit(struct retirement *t)
 {
 	struct kith_value_walk walk = revocations(t);
@@ -397,6 +419,7 @@ static enum kith_exit check(struct retirement *t)
 
 	kith_chain_apply_log(&x->before, &x->log, &t->what.target);
 	name_unused_keys(t);
+	warn_of_long_tickets(t);
 	x->after = x->before;
 	kith_chain_retire(&x->after, &t->what);
 	got = check_current(t);

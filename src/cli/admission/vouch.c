@@ -335,6 +335,13 @@ bool kith_vouch_read(const struct kith_vouching_line *line, struct kith_vouching
 	return kith_vouching_body_read(kith_record_body(line->bytes, &h), v) == 0;
 }
 
+int64_t kith_vouch_end_s(const struct kith_vouching *v)
+{
+	const int64_t by_hours_s = (int64_t)time(NULL) + v->hours * INT64_C(3600);
+
+	return v->hours != 0 && by_hours_s < v->until ? by_hours_s : v->until;
+}
+
 void kith_vouch_shorten(struct kith_certificate *cert, uint32_t until, uint16_t hours)
 {
 	const uint64_t now_s = (uint64_t)time(NULL);

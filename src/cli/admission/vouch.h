@@ -57,6 +57,8 @@ enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouc
 void kith_vouch_path(const struct kith_authority_file *authority, const uint8_t key[KITH_KEY_LEN],
 		     struct kith_idfile *f);
 bool kith_vouch_read(const struct kith_vouching_line *line, struct kith_vouching *v);
+/* Returns the latest end, in unix seconds, of a certificate that is signed now within this scope. */
+int64_t kith_vouch_end_s(const struct kith_vouching *v);
 /* Makes a certificate end by `until`, and within `hours` unless that is 0. */
 void kith_vouch_shorten(struct kith_certificate *cert, uint32_t until, uint16_t hours);
 /* Makes a certificate end when its authority may let it, and judges it by all scopes; CONFIG if it says

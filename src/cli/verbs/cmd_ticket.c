@@ -86,6 +86,9 @@ static void tell_expiry(struct kith_cli *c, const struct kith_vouching *v, bool 
 				  "the hosts that have joined."
 				: "Its hosts expire with it, unless they get\na later ticket. For "
 				  "hosts that stay, see POOLS in kith-admission(7).");
+	if (!is_of_pool && kith_vouch_end_s(v) < v->until)
+		kith_cli_say(c, "Its signer allows certificates of only %d days, so a host expires that long\n"
+				"after it has joined.", v->hours / 24);
 	if (is_of_pool)
 		kith_cli_say(c, "Keep the file secret. A host joins at boot if it has the file as "
 				"/etc/kith/ticket.join.");
