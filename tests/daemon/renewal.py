@@ -174,8 +174,10 @@ def restart_after_step():
     proxy.stop(signal.SIGTERM)
     proxy.start(first)
     check("a snapshot with a wrong date makes no host ready", not proxy.ask("status")["sync"]["ready"])
+    until(lambda: "seed_failed" in proxy.problems())
     wrong.set(0)
     check("the right time does", proxy.kith("wait", "ready", "--for", "30s"))
+    check("and ends the seed's problem", until(lambda: "seed_failed" not in proxy.problems()))
 
 
 run(restart_after_step, renewer, storing, expired, expired_embedded, clock_step)

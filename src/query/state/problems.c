@@ -101,6 +101,16 @@ static const char *operand(const struct kith_condition *s, const struct kith_mem
 	return out;
 }
 
+static bool is_alive_at(const struct kith_condition *s, const struct kith_addr *addr)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(s->app->host.node, &cursor, &m);)
+		if (m.status == KITH_STATUS_ALIVE && kith_addr_is_among(addr, m.addrs, m.addr_count))
+			return true;
+	return false;
+}
+
 static bool is_seed_failed(const struct kith_condition *s, const struct kith_seed *seed)
 {
 	if (!seed->tried)
@@ -110,7 +120,8 @@ static bool is_seed_failed(const struct kith_condition *s, const struct kith_see
 	case KITH_SEED_BUSY:
 	case KITH_SEED_SELF:
 		return false;
-	case KITH_SEED_EXPIRED:
+	case KITH_SEED_EXPIRED: /* a node that has joined through another seed does not try it again */
+		return !is_alive_at(s, &seed->addr);
 	case KITH_SEED_FULL: /* it is up, and one of the two does not list the other */
 		return true;
 	default: /* we are in: that one of several seeds is down is no problem of ours */

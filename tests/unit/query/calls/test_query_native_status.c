@@ -280,6 +280,9 @@ static void seeds_that_are_up_and_not_joined_are_told(void **state)
 	fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
 	w.node->seeds[0] = (struct kith_seed){.addr = w.node->members[1].addrs[0], .tried = true};
 	w.node->seed_count = 1;
+	w.node->seeds[0].result = KITH_SEED_EXPIRED; /* outdated, because the seed is listed by now */
+	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
+	w.node->members[1].addrs[0].port++;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		w.node->seeds[0].result = rows[i].result;
 		rpc_holds(ask("kith.status", "{}"), rows[i].holds);
