@@ -226,6 +226,65 @@ static void suspicions_by_a_wrong_clock_are_signed_again(void **state)
 	cluster_free(&c);
 }
 
+/* Returns host 3's syncs in five minutes, after it has asked all others. */
+static uint64_t syncs_of_unready(struct cluster *c, enum kith_ready ready)
+{
+	const struct kith_addr seeds[] = {cluster_addr(c, 0), cluster_addr(c, 1), cluster_addr(c, 2)};
+	struct kith_stats before, after;
+
+	kith_node_set_ready(cluster_node(c, 3), ready);
+	cluster_stats(c, 3, &before);
+	cluster_join_addrs(c, 3, seeds, 3);
+	cluster_run(c, 300 * S);
+	cluster_stats(c, 3, &after);
+	return after.syncs - before.syncs;
+}
+
+static void a_host_with_a_wrong_view_syncs_seldom(void **state)
+{
+	struct cluster *c = story_joined(4, 1520);
+
+	(void)state;
+	assert_in_range(syncs_of_unready(c, KITH_READY_NO), 1, 120);
+	cluster_free(&c);
+}
+
+/* The members also dial this host, which they list as failed, so only its own attempts count. */
+static void a_wrong_clock_does_not_hurry_the_seeds(void **state)
+{
+	struct cluster *c = story_joined(4, 1520);
+	struct kith_seed seed;
+
+	(void)state;
+	cluster_wall_skew(c, 3, 4 * DAY_MS, true);
+	cluster_restart(c, 3);
+	(void)syncs_of_unready(c, KITH_READY_WAITING);
+	for (uint32_t cursor = 0; kith_node_seeds(cluster_node(c, 3), &cursor, &seed);)
+		assert_in_range(seed.attempts, 1, 40);
+	assert_int_equal(seed.result, KITH_SEED_EXPIRED);
+	cluster_free(&c);
+}
+
+/* Host 3 takes the records of 1 and 2 for expired, but not the newer one of host 0. */
+static void a_sync_that_drops_records_informs_no_fast_clock(void **state)
+{
+	struct cluster *c = story_joined(4, 1521);
+	struct kith_view v;
+
+	(void)state;
+	cluster_run(c, 14 * 3600 * S);
+	cluster_restart(c, 0);
+	cluster_join(c, 0, 1);
+	cluster_run(c, 10 * S);
+	cluster_wall_skew(c, 3, 62 * HOUR_MS, true);
+	cluster_restart(c, 3);
+	(void)syncs_of_unready(c, KITH_READY_WAITING);
+	assert_int_equal(cluster_status(c, 3, 1), CLUSTER_UNKNOWN);
+	cluster_view(c, 3, &v);
+	assert_false(v.informed);
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -237,6 +296,9 @@ int main(void)
 		cmocka_unit_test(suspicions_by_a_wrong_clock_are_signed_again),
 		cmocka_unit_test(days_off_from_the_start),
 		cmocka_unit_test(a_week),
+		cmocka_unit_test(a_host_with_a_wrong_view_syncs_seldom),
+		cmocka_unit_test(a_wrong_clock_does_not_hurry_the_seeds),
+		cmocka_unit_test(a_sync_that_drops_records_informs_no_fast_clock),
 	};
 
 	return story_run(tests);

@@ -2,6 +2,7 @@
 #include "core/local/partner.h"
 
 #include "base/cur.h"
+#include "core/local/clocks.h"
 #include "core/local/join.h"
 #include "core/members/peer.h"
 #include "core/members/trace.h"
@@ -163,8 +164,10 @@ static bool backs_off(struct kith_node *n)
 static void seek_ready_member(struct kith_node *n)
 {
 	struct kith_partners *s = n->partners;
-	const kith_us gap_us = kith_partner_is_learning(n) ? KITH_DIAL_CROWD : s->gap;
+	kith_us gap_us = kith_partner_is_learning(n) ? KITH_DIAL_CROWD : s->gap;
 
+	if (s->ready == KITH_READY_NO || n->clocks->ahead_s > KITH_RECORD_AHEAD_S)
+		gap_us = KITH_SYNC_GAP; /* no sync can inform it */
 	if (kith_partner_is_waiting(n) && !n->own->is_over)
 		kith_timer_set_earlier(n, &s->timer, kith_us_add(n->now, kith_timer_jittered(n, gap_us)));
 }

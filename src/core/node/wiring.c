@@ -3,6 +3,7 @@
 
 #include "core/ingest/expel.h"
 #include "core/ingest/store.h"
+#include "core/local/clocks.h"
 #include "core/local/rival.h"
 #include "core/transport/carrier.h"
 
@@ -61,10 +62,15 @@ static enum kith_seed_result stream_failure(const struct kith_stream *s)
 
 static void synced(struct kith_node *n, const struct kith_stream *s, enum kith_seed_result result)
 {
-	/* A wrong clock makes the node refuse all records, including that of the peer. */
-	if (result != KITH_SEED_EXPIRED && n->partners->ready != KITH_READY_NO)
+	/* A wrong clock makes the node refuse the older records, or all, from any seed. */
+	const bool has_wrong_clock =
+		result == KITH_SEED_EXPIRED ||
+		(s->sync->has_expired && n->clocks->ahead_s > KITH_RECORD_AHEAD_S);
+
+	if (!has_wrong_clock && n->partners->ready != KITH_READY_NO) {
 		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
-	kith_join_hurry(n);
+		kith_join_hurry(n);
+	}
 	if (!n->partners->is_joined)
 		kith_carrier_introduce(n);
 	kith_partner_synced(n, &s->peer, s->sync->news, s->sync->is_initiator);

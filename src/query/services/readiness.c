@@ -108,7 +108,7 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
 	/* A host that refuses the others, as after a common expiry, is in no cold start. */
 	if (!v.informed && r->has_old_snapshot) {
-		if (v.clock_ahead_s > KITH_READY_AHEAD_S && v.synced != KITH_NEVER &&
+		if (v.clock_ahead_s > KITH_RECORD_AHEAD_S && v.synced != KITH_NEVER &&
 		    !has_passed(r, kith_us_max(v.synced + KITH_READY_REFUSAL_US, in.refusing_until),
 				now))
 			return ahead;
@@ -166,7 +166,7 @@ static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith
 	r->left = v->left;
 	r->stepped_at = clock.stepped_at;
 	r->alive = v->alive;
-	if ((r->has_booted_unset || v->clock_ahead_s <= KITH_READY_AHEAD_S) &&
+	if ((r->has_booted_unset || v->clock_ahead_s <= KITH_RECORD_AHEAD_S) &&
 	    !is_drop_due(node, clock.unix_s))
 		r->alive_before_step = 0;
 	return v->alive + v->restarting < r->alive_before_step;

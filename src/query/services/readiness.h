@@ -28,9 +28,6 @@
 /* That wait begins this long before the drop. Hosts that expire together then stop answering before
  * they drop each other, and proxies get no empty list. */
 #define KITH_READY_DROP_LEAD_S 180
-/* A clock that is further ahead takes current records for expired: they last 72 hours, with an hour
- * of slack, and are signed again after 24. */
-#define KITH_READY_AHEAD_S (49 * 3600)
 /* A larger step corrects a host that booted without a clock. */
 #define KITH_READY_STEP_MAX_S (INT64_C(3650) * 86400)
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* When a host becomes ready, and what the front ends answer until then. */
+#include "base/lifetime.h"
 #include "support/http_world.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
@@ -224,7 +225,7 @@ static bool outlasts_step(int64_t step_s, int64_t ahead_s, int64_t unix_s, enum 
 static void a_host_that_loses_members_to_its_clock_is_not_ready(void **state)
 {
 	const enum kith_status lost = KITH_STATUS_SUSPECT;
-	const int64_t far_s = KITH_READY_AHEAD_S + 1;
+	const int64_t far_s = KITH_RECORD_AHEAD_S + 1;
 	const int64_t over_s = node->members[node->self].certificate_not_after + INT64_C(3601);
 
 	(void)state;
@@ -249,7 +250,7 @@ static void a_first_host_whose_clock_is_far_ahead_is_not_alone(void **state)
 {
 	(void)state;
 	inputs.is_first_host = readiness->has_old_snapshot = true;
-	node->view.clock_ahead_s = KITH_READY_AHEAD_S + 1;
+	node->view.clock_ahead_s = KITH_RECORD_AHEAD_S + 1;
 	node->view.synced = w.rpc.t.now;
 	assert_false(is_ready_after(KITH_READY_REFUSAL_US - 1));
 	assert_true(is_ready_after(1)); /* the host with the other clock has gone */
