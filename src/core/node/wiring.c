@@ -65,7 +65,7 @@ static void synced(struct kith_node *n, const struct kith_stream *s, enum kith_s
 	/* A wrong clock makes the node refuse the older records, or all, from any seed. */
 	const bool has_wrong_clock =
 		result == KITH_SEED_EXPIRED ||
-		(s->sync->has_expired && n->clocks->ahead_s > KITH_RECORD_AHEAD_S);
+		(s->sync->has_expired && kith_skew_drops_records(n->clocks->ahead_s));
 
 	if (!has_wrong_clock && n->partners->ready != KITH_READY_NO) {
 		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);

@@ -108,7 +108,7 @@ static const char *find_cause(struct kith_readiness *r, const struct kith_node *
 		r->synced_at = kith_us_min(r->synced_at, v.synced);
 	/* A host that refuses the others, as after a common expiry, is in no cold start. */
 	if (!v.informed && r->has_old_snapshot) {
-		if (v.clock_ahead_s > KITH_RECORD_AHEAD_S && v.synced != KITH_NEVER &&
+		if (kith_skew_drops_records(v.clock_ahead_s) && v.synced != KITH_NEVER &&
 		    !has_passed(r, kith_us_max(v.synced + KITH_READY_REFUSAL_US, in.refusing_until),
 				now))
 			return ahead;
@@ -156,18 +156,15 @@ static uint32_t larger(uint32_t a, uint32_t b)
 static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith_node *node,
 				     const struct kith_view *v, struct kith_readiness_clock clock)
 {
-	if (clock.stepped_at != r->stepped_at && clock.step_s > KITH_RECORD_SLACK_S) {
+	if (clock.stepped_at != r->stepped_at && clock.step_s > KITH_RECORD_SLACK_S)
 		r->alive_before_step = larger(r->alive_before_step, larger(r->alive, v->alive));
-		r->has_booted_unset = clock.step_s > KITH_READY_STEP_MAX_S;
-	}
 	/* A leave or a revocation is no loss. */
 	for (uint32_t left = r->left; left < v->left && r->alive_before_step > 0; left++)
 		r->alive_before_step--;
 	r->left = v->left;
 	r->stepped_at = clock.stepped_at;
 	r->alive = v->alive;
-	if ((r->has_booted_unset || v->clock_ahead_s <= KITH_RECORD_AHEAD_S) &&
-	    !is_drop_due(node, clock.unix_s))
+	if (!kith_skew_drops_records(v->clock_ahead_s) && !is_drop_due(node, clock.unix_s))
 		r->alive_before_step = 0;
 	return v->alive + v->restarting < r->alive_before_step;
 }

@@ -28,8 +28,6 @@
 /* That wait begins this long before the drop. Hosts that expire together then stop answering before
  * they drop each other, and proxies get no empty list. */
 #define KITH_READY_DROP_LEAD_S 180
-/* A larger step corrects a host that booted without a clock. */
-#define KITH_READY_STEP_MAX_S (INT64_C(3650) * 86400)
 
 /* All zero is ready, which suits a directory without a daemon. */
 struct kith_readiness {
@@ -41,7 +39,6 @@ struct kith_readiness {
 	kith_us stepped_at;	     /* of the last step that was seen */
 	uint32_t alive_before_step;  /* 0 while no step counts */
 	uint32_t alive, left;	     /* members at the last check */
-	bool has_booted_unset;	     /* that step was beyond KITH_READY_STEP_MAX_S */
 	kith_us began_at, synced_at; /* the start; the first sync, or KITH_NEVER */
 	kith_us due;		     /* the next update that time alone calls for */
 };

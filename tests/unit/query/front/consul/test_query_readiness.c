@@ -224,6 +224,7 @@ static bool outlasts_step(int64_t step_s, int64_t ahead_s, int64_t unix_s, enum 
 
 static void a_host_that_loses_members_to_its_clock_is_not_ready(void **state)
 {
+	const int64_t unset_s = INT64_C(56) * 365 * 86400;
 	const enum kith_status lost = KITH_STATUS_SUSPECT;
 	const int64_t far_s = KITH_RECORD_AHEAD_S + 1;
 	const int64_t over_s = node->members[node->self].certificate_not_after + INT64_C(3601);
@@ -232,7 +233,7 @@ static void a_host_that_loses_members_to_its_clock_is_not_ready(void **state)
 	(void)fake_node_add(node, "web-3", KITH_STATUS_ALIVE, w.rpc.t.now);
 	assert_true(outlasts_step(1, far_s, 0, lost));	       /* the others are behind */
 	assert_true(outlasts_step(far_s, far_s - 1, 0, lost)); /* it still accepts their records */
-	assert_true(outlasts_step(KITH_READY_STEP_MAX_S + 1, far_s, 0, lost));
+	assert_true(outlasts_step(unset_s, unset_s, 0, lost)); /* they booted in 1970 */
 	assert_true(outlasts_step(far_s, far_s, 0, KITH_STATUS_LEFT));
 	for (int is_expired = 0; is_expired < 2; is_expired++) {
 		assert_false(is_expired ? outlasts_step(7200, 7200, over_s, lost)
