@@ -180,4 +180,23 @@ def restart_after_step():
     check("and ends the seed's problem", until(lambda: "seed_failed" not in proxy.problems()))
 
 
-run(restart_after_step, renewer, storing, expired, expired_embedded, clock_step)
+def first_host_after_step():
+    """Its only seed is itself, and its second start finds no member in the snapshot."""
+    clock, wrong = Clock("all"), Clock("wrong")
+    first = Host("a", wrong)
+    first.kith("init", "prod", "--name", "a", "--state", "a", "--seed", first.listen)
+    peer = admitted(first, clock, "b")
+    first.start()
+    peer.start()
+    until(lambda: first.sees(peer) and first.ask("status")["age_ms"] is not None)
+    wrong.set(10)
+    for start in "first", "second":
+        first.ask("status")
+        first.stop(signal.SIGTERM)
+        first.start()
+        until(lambda: (s := first.ask("status")["sync"])["ready"] or "far ahead" in s["ready_message"])
+        sync = first.ask("status")["sync"]
+        check(f"the first host is not ready after its {start} restart", not sync["ready"], sync)
+
+
+run(restart_after_step, first_host_after_step, renewer, storing, expired, expired_embedded, clock_step)

@@ -81,14 +81,15 @@ static kith_us cold_start_at(const struct kith_readiness *r, const struct kith_n
 	const bool has_synced = r->synced_at != KITH_NEVER;
 	const bool has_asked_all = v->joined && !in.has_unresolved_seed && !has_pending_seed(node);
 	const bool is_only_seed = !in.has_unresolved_seed && !has_other_seed(node);
+	const bool is_founding = in.is_first_host && !r->has_old_snapshot;
 
 	if (!has_synced && (in.was_expelled || (!in.is_first_host && !is_only_seed)))
 		return KITH_NEVER;
 	if (v->learning)
 		return (has_synced ? r->synced_at : r->began_at) + KITH_READY_LEARNING_US;
-	if ((has_asked_all && (has_synced || in.is_first_host)) || !v->started)
+	if ((has_asked_all && (has_synced || is_founding)) || !v->started)
 		return r->began_at;
-	if (in.is_first_host && (has_synced || !r->has_old_snapshot))
+	if (is_founding || (in.is_first_host && has_synced))
 		return r->began_at + KITH_READY_FIRST_US;
 	return has_synced ? r->synced_at + KITH_READY_SEEDS_US : r->began_at + KITH_READY_ALONE_US;
 }
