@@ -212,6 +212,21 @@ def short_lived_heir():
     check("the retirement names the heir's end", "The heir lasts until" in said, said)
 
 
+def unready_member():
+    """A newcomer that reaches no seed lists only itself."""
+    clock, first = cluster()
+    site = first.ask("authority", "vouch", "site", "--name", "s*")["id"]
+    via = Host("via", clock)
+    via.install(first.kith("admit", "via", *ROOT).stdout)
+    via.start()
+    vouch = ("authority", "vouch", "site", *ROOT)
+    check("an extension needs no member list", via.kith(*vouch))
+    renew = ("renew", "--all", *ROOT)
+    for words in ("authority", "retire", site, *ROOT), (*vouch, "--name", "s1*"), renew:
+        fails(f"{' '.join(words[:2])} refuses a kithd that is not ready", via.ask(*words), "not_ready")
+    check("unless hosts may be expelled", via.kith(*vouch, "--name", "s1*", "--expel"))
+
+
 def unconfirmed_leave():
     clock, first = cluster()
     heard, unheard = (join(clock, first, name, "admit", name) for name in "bc")
@@ -229,4 +244,5 @@ def unconfirmed_leave():
 
 
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
-    other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave)
+    other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
+    unready_member)

@@ -29,7 +29,20 @@ static enum kith_exit call(struct kith_cli *c, const char *command, const char *
 	return got;
 }
 
-enum kith_exit kith_delivery_list(struct kith_cli *c, struct kith_mid **ids, size_t *count)
+bool kith_delivery_is_partial(const struct kith_pages *members)
+{
+	return members->count > 0 && !kith_reply_bool(members->all[0].root, "ready", true);
+}
+
+enum kith_exit kith_delivery_refuse_partial(struct kith_cli *c)
+{
+	return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "not_ready",
+			     "see kith status, or repeat the command through another member",
+			     "kithd is not ready, so it may not list all hosts that this concerns");
+}
+
+enum kith_exit kith_delivery_list(struct kith_cli *c, bool needs_all, struct kith_mid **ids,
+				  size_t *count)
 {
 	static const struct kith_listing members = {"kith.members", "members", NULL};
 	struct kith_pages p = {.all = NULL};
@@ -37,6 +50,8 @@ enum kith_exit kith_delivery_list(struct kith_cli *c, struct kith_mid **ids, siz
 	struct kith_value member;
 	size_t room = 1;
 
+	if (got == KITH_EXIT_YES && needs_all && kith_delivery_is_partial(&p))
+		got = kith_delivery_refuse_partial(c);
 	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
 		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
 	*ids = calloc(room, sizeof(**ids));

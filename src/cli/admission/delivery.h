@@ -7,6 +7,7 @@
 #define KITH_CLI_DELIVERY_H
 
 #include "cli/admission/admit.h"
+#include "cli/rpc/pages.h"
 #include "cli/admission/limits.h"
 #include "cli/admission/signed.h"
 #include "cli/common/text.h"
@@ -35,7 +36,12 @@ struct kith_delivery {
 };
 
 /* Sets *ids to those of the listed members. The caller frees it. */
-enum kith_exit kith_delivery_list(struct kith_cli *c, struct kith_mid **ids, size_t *count);
+enum kith_exit kith_delivery_list(struct kith_cli *c, bool needs_all, struct kith_mid **ids,
+				  size_t *count);
+/* Returns whether the member list comes from a kithd that is not ready. `needs_all` refuses that.
+ */
+bool kith_delivery_is_partial(const struct kith_pages *members);
+enum kith_exit kith_delivery_refuse_partial(struct kith_cli *c);
 /* NO: kithd does not list the member. REFUSED: it answered with the certificate of another one.
  * The signature is not checked; see kith_chain_verify(). */
 enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct kith_listed *m);

@@ -132,6 +132,7 @@ enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
 
 	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
 		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
+	x->lacks_members = got == KITH_EXIT_YES && kith_delivery_is_partial(&p);
 	x->hits = calloc(room, sizeof(*x->hits));
 	if (x->hits == NULL || is_listed == NULL) {
 		kith_pages_fini(&p);
@@ -177,6 +178,8 @@ enum kith_exit kith_impact_check(struct kith_cli *c, const struct kith_impact *x
 			kith_text_str(&t, hit->name);
 		}
 	}
+	if (x->lacks_members && !may_expel)
+		return kith_delivery_refuse_partial(c);
 	if (x->count == 0 || may_expel)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "in_use", hint,

@@ -19,6 +19,7 @@ struct kith_hit {
 
 struct kith_impact {
 	struct kith_reply known; /* kith.authorities; empty without a daemon */
+	bool lacks_members;	 /* kithd is not ready, so `hits` may be incomplete */
 	struct kith_signed log;	 /* the signer's */
 	struct kith_chain before, after;
 	struct kith_hit *hits; /* owned */

@@ -163,6 +163,7 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 	const bool is_json = c->json;
 	struct kith_signed log = {.all = NULL};
 	struct kith_vouching former = kith_vouch_own_scope(f);
+	const struct kith_delegation *listed;
 	struct kith_mid id;
 	enum kith_exit got;
 
@@ -178,7 +179,10 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 		return got;
 	}
 	kith_authority_id(id.b, v->key);
-	if (kith_chain_find(&(*x)->before, &(*x)->before.own, &id) == NULL)
+	listed = kith_chain_find(&(*x)->before, &(*x)->before.own, &id);
+	if (listed != NULL)
+		former = listed->scope;
+	else
 		kith_chain_delegate(&(*x)->before, &(*x)->before.own, &former);
 	kith_chain_delegate(&(*x)->after, &(*x)->before.own, v);
 	got = kith_signed_read(c, f, &log);
@@ -187,6 +191,8 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 	kith_signed_fini(&log);
 	if (got != KITH_EXIT_YES)
 		return got;
+	if (kith_limits_widened(kith_limits_of_scope(v), kith_limits_of_scope(&former)) == 0)
+		(*x)->lacks_members = false; /* no narrowing, so it expels nobody */
 	return kith_impact_check(c, *x, kith_args_has(a, "expel"),
 				 "repeat every scope flag that they need, and --vouches if a key below signed\n"
 				 "or first renew each with a file that keeps it: kith renew NODE --authority FILE\n"

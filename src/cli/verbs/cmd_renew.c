@@ -387,8 +387,8 @@ static enum kith_exit renew_listed(struct run *r)
 
 static enum kith_exit renew_members(struct run *r)
 {
-	enum kith_exit got =
-		r->is_all ? kith_delivery_list(r->c, &r->listed, &r->listed_count) : KITH_EXIT_YES;
+	enum kith_exit got = r->is_all ? kith_delivery_list(r->c, !r->is_auto, &r->listed, &r->listed_count)
+				       : KITH_EXIT_YES;
 	const size_t room = (size_t)r->a->operand_count + r->listed_count;
 
 	if (got == KITH_EXIT_YES)
