@@ -224,7 +224,11 @@ def unready_member():
     renew = ("renew", "--all", *ROOT)
     for words in ("authority", "retire", site, *ROOT), (*vouch, "--name", "s1*"), renew:
         fails(f"{' '.join(words[:2])} refuses a kithd that is not ready", via.ask(*words), "not_ready")
-    check("unless hosts may be expelled", via.kith(*vouch, "--name", "s1*", "--expel"))
+    ticket = first.ask("ticket", *ROOT)["ticket"]
+    for words in ((*vouch, "--name", "s1*", "--expel"), ("revoke", "--ticket", ticket, *ROOT),
+                  ("authority", "retire", site, "--expel", *ROOT)):
+        fails(f"{' '.join(words[:2])} reports no success that only this kithd knows", via.ask(*words),
+              "isolated")
 
 
 def unconfirmed_leave():

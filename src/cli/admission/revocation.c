@@ -183,13 +183,14 @@ static enum kith_exit check_listed(struct kith_cli *c, const char *id, bool is_m
 }
 
 static enum kith_exit expels_daemon(struct kith_cli *c, const struct kith_impact *x,
-				    const struct kith_mid *target, bool *expels)
+				    const struct kith_mid *target, bool *expels, bool *is_ready)
 {
 	struct kith_reply status;
 	const enum kith_exit got = ask_status(c, &status);
 	const char *text = kith_reply_text(&status, status.root, "self.id", "");
 	struct kith_mid self;
 
+	*is_ready = kith_reply_bool(status.root, "sync.ready", true);
 	if (kith_hex_read(text, self.b, sizeof(self.b)) == 0) {
 		*expels = kith_same_id(&self, target);
 		for (size_t i = 0; i < x->count; i++)
@@ -218,8 +219,8 @@ enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_aut
 {
 	char id[KITH_ID_TEXT];
 	struct kith_value authority;
-	bool may_stop = false;
-	enum kith_exit got = expels_daemon(c, x, &r->what.target, &may_stop);
+	bool may_stop = false, is_ready;
+	enum kith_exit got = expels_daemon(c, x, &r->what.target, &may_stop, &is_ready);
 
 	kith_hex_write(r->what.target.b, sizeof(r->what.target.b), id);
 	authority = kith_vouch_find(&x->known, id);
@@ -239,7 +240,7 @@ enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_aut
 			"signed for %s, which then stays valid",
 			id);
 	/* The failed members that made kithd look isolated may be the ones that it has expelled. */
-	if (got == KITH_EXIT_YES && kith_reply_bool(reply->root, "isolated", false))
+	if (got == KITH_EXIT_YES && (!is_ready || kith_reply_bool(reply->root, "isolated", false)))
 		got = kith_revocation_check_reach(c, "revocation");
 	return got;
 }

@@ -169,9 +169,11 @@ bool kith_ask_is_cut_off(const struct kith_cli *c)
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	(void)kith_ask(&q, &unreported, "kith.status", &r);
-	is_cut_off = kith_reply_bool(r.root, "isolated", true) &&
+	is_cut_off = (kith_reply_bool(r.root, "isolated", true) &&
 		     kith_reply_uint(r.root, "members.alive", 0) <=
-			     kith_reply_uint(r.root, "members.failed", 0);
+			     kith_reply_uint(r.root, "members.failed", 0)) ||
+		     (!kith_reply_bool(r.root, "sync.ready", true) &&
+		      kith_reply_uint(r.root, "members.alive", 0) <= 1);
 	kith_reply_fini(&r);
 	return is_cut_off;
 }
