@@ -153,11 +153,15 @@ static uint32_t larger(uint32_t a, uint32_t b)
 	return a > b ? a : b;
 }
 
-/* A skew alone does not count, because the others may be wrong, or may have stepped as well. */
+/* A skew alone does not count, because the others may be wrong. Nor do small steps: they add up in
+ * the skew until the others are heard again, although all clocks may have made them. */
 static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith_node *node,
 				     const struct kith_view *v, struct kith_readiness_clock clock)
 {
-	if (clock.stepped_at != r->stepped_at && clock.step_s > KITH_RECORD_SLACK_S)
+	const bool is_over = is_drop_due(node, clock.unix_s);
+
+	if (clock.stepped_at != r->stepped_at &&
+	    clock.step_s > (is_over ? KITH_RECORD_SLACK_S : KITH_RECORD_AHEAD_S))
 		r->alive_before_step = larger(r->alive_before_step, larger(r->alive, v->alive));
 	/* A leave or a revocation is no loss. */
 	for (uint32_t left = r->left; left < v->left && r->alive_before_step > 0; left++)
@@ -165,7 +169,7 @@ static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith
 	r->left = v->left;
 	r->stepped_at = clock.stepped_at;
 	r->alive = v->alive;
-	if (!kith_skew_drops_records(v->clock_ahead_s) && !is_drop_due(node, clock.unix_s))
+	if (!kith_skew_drops_records(v->clock_ahead_s) && !is_over)
 		r->alive_before_step = 0;
 	return v->alive + v->restarting < r->alive_before_step;
 }

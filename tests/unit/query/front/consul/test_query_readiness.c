@@ -231,7 +231,7 @@ static void a_host_that_loses_members_to_its_clock_is_not_ready(void **state)
 
 	(void)state;
 	(void)fake_node_add(node, "web-3", KITH_STATUS_ALIVE, w.rpc.t.now);
-	assert_true(outlasts_step(1, far_s, 0, lost));	       /* the others are behind */
+	assert_true(outlasts_step(86400, far_s, 0, lost));     /* the others are behind */
 	assert_true(outlasts_step(far_s, far_s - 1, 0, lost)); /* it still accepts their records */
 	assert_true(outlasts_step(unset_s, unset_s, 0, lost)); /* they booted in 1970 */
 	assert_true(outlasts_step(far_s, far_s, 0, KITH_STATUS_LEFT));
