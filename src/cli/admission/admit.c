@@ -85,7 +85,7 @@ static void fill(struct kith_certificate *cert, const struct kith_admit *m)
 		cert->serial = m->serial;
 	if (m->not_after != 0)
 		cert->not_after = m->not_after;
-	kith_vouch_shorten(cert, m->until_max != 0 ? m->until_max : UINT32_MAX, m->hours_max);
+	kith_vouch_shorten(cert, m->until_max_s != 0 ? m->until_max_s : UINT32_MAX, m->hours_max);
 	memcpy(cert->name, m->name, strlen(m->name) + 1);
 	memcpy(cert->zone, m->zone, strlen(m->zone) + 1);
 	memcpy(cert->roles, m->services, strlen(m->services) + 1);

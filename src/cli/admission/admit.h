@@ -25,7 +25,7 @@ struct kith_admit {
 	uint8_t other_rights;  /* that no flag grants, and that a renewal keeps */
 	uint64_t serial;       /* 0: the time of signing */
 	uint32_t not_after;    /* 0: by `days` */
-	uint32_t until_max;    /* unix seconds, by the cluster's delegations; 0: no limit */
+	uint32_t until_max_s;  /* unix seconds, by the cluster's delegations; 0: no limit */
 	uint16_t hours_max;    /* the same for its lifetime */
 	bool is_renewal;       /* as it is told of in the list of what was issued */
 };

@@ -219,14 +219,14 @@ enum kith_exit kith_current_scope_limit_dates(struct kith_cli *c,
 	struct kith_vouching asked = kith_vouch_own_scope(f), fitted;
 	enum kith_exit got;
 
-	if (host->until_max != 0) { /* another kithd has answered before */
-		asked.until = host->until_max;
+	if (host->until_max_s != 0) { /* another kithd has answered before */
+		asked.until = host->until_max_s;
 		asked.hours = host->hours_max;
 	}
 	if (host->name != NULL)
 		snprintf(asked.name, sizeof(asked.name), "%s", host->name);
 	got = read_fitted(c, f, &asked, &fitted);
-	host->until_max = fitted.until;
+	host->until_max_s = fitted.until;
 	host->hours_max = fitted.hours;
 	return got;
 }

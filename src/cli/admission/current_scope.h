@@ -18,8 +18,8 @@ enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_au
 enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
 						 const struct kith_authority_file *f,
 						 const struct kith_vouching *scope);
-/* Sets the host's until_max and hours_max, because an inherited key's file lacks the heir's limits.
- * A host without a name stands for all. */
+/* Sets the host's until_max_s and hours_max, because an inherited key's file lacks the heir's
+ * limits. A host without a name stands for all. */
 enum kith_exit kith_current_scope_limit_dates(struct kith_cli *c,
 					      const struct kith_authority_file *f,
 					      struct kith_admit *host);

@@ -142,7 +142,7 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	kith_text_str(&t, (old->rights & KITH_RIGHT_SERVICE) != 0 && !replaces ? old->roles : "");
 	add_services(r, replaces ? "only-service" : "service", &t);
 	m->is_renewal = true;
-	m->until_max = r->scope.until;
+	m->until_max_s = r->scope.until;
 	m->hours_max = r->hours_max;
 	m->services = s->services;
 	m->zone = old->zone;
@@ -220,7 +220,7 @@ static enum kith_exit read_chain(struct run *r, bool asks)
 	if (got == KITH_EXIT_YES)
 		got = kith_current_scope_limit_dates(r->c, &r->authority, &any);
 	r->scope = kith_vouch_own_scope(&r->authority);
-	r->scope.until = any.until_max;
+	r->scope.until = any.until_max_s;
 	r->hours_max = any.hours_max;
 	if (got == KITH_EXIT_YES && asks)
 		got = kith_signed_read_hosts(r->c, &r->authority, r->listed, r->listed_count, &r->log);
