@@ -207,7 +207,7 @@ static enum kith_exit find_ticket(struct kith_cli *c, const struct kith_args *a,
 		const struct kith_delegation *d = &chain->all[i];
 
 		if (kith_same_id(&d->id, &t->mid) && d->scope.until > until &&
-		    kith_chain_is_above(chain, &chain->own, &d->by))
+		    (d->is_retired || kith_chain_is_above(chain, &chain->own, &d->by)))
 			until = d->scope.until;
 	}
 	if (until == 0)
