@@ -231,6 +231,34 @@ def unready_member():
               "isolated")
 
 
+def lost_revocation_in_pool():
+    """The signing log has the revocation of a ticket, but the cluster only that of its pool."""
+    clock, first = cluster()
+    pool = first.ask("authority", "pool", "web", "--name", "web-*")["id"]
+    ticket = first.ask("ticket", "-a", "web.pool")["ticket"]
+    via = Host("via", clock)
+    via.install(first.kith("admit", "via", *ROOT).stdout)
+    via.start()
+    via.ask("revoke", "--ticket", ticket, *ROOT)
+    via.stop()
+    first.kith("revoke", "--ticket", pool, *ROOT)
+    fails("a rotation asks for the lost revocation", first.ask("key", "rotate", *ROOT), "revocation_missing")
+    check("which can be repeated", first.ask("revoke", "--ticket", ticket, *ROOT)["ok"])
+    check("and the rotation then succeeds", first.ask("key", "rotate", *ROOT)["ok"])
+
+
+def inherited_ticket():
+    _, first = cluster()
+    first.kith("authority", "pool", "web", "--name", "web-*")
+    ticket = first.ask("ticket", "-a", "web.pool")["ticket"]
+    first.kith("authority", "vouch", "new", "--vouches", "--external", *ROOT)
+    first.kith("renew", "a", "-a", "new.authority")
+    first.kith("authority", "retire", "--heir", "new.authority", *ROOT)
+    rows = [row.split() for row in first.kith("authority", "list").stdout.splitlines()]
+    check("an inherited ticket is not listed as retired",
+          [row[1] for row in rows if row[0] == ticket] == ["ticket"], rows)
+
+
 def unconfirmed_leave():
     clock, first = cluster()
     heard, unheard = (join(clock, first, name, "admit", name) for name in "bc")
@@ -249,4 +277,4 @@ def unconfirmed_leave():
 
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
     other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
-    unready_member)
+    unready_member, lost_revocation_in_pool, inherited_ticket)

@@ -224,7 +224,7 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 	kith_cli_say(c, "%s may now admit hosts named %s%s%s until %s", path, v->name,
 		     *v->zone != '\0' ? " in zone " : "", v->zone, kith_admit_date(v->until, date));
 	kith_limits_print(c, v);
-	kith_cli_say(c, is_told ? "  authority %s; the delegation was sent to the cluster"
+	kith_cli_say(c, is_told ? "  authority %s; kithd has the delegation and passes it on"
 				: "  authority %s; the first host it admits brings the delegation to the "
 				  "cluster",
 		     text);
@@ -452,6 +452,21 @@ static const char *label_of(const struct labels *x, const char *id)
 	return NULL;
 }
 
+/* kithd lists a delegation once for each path to it, and one valid path keeps it in force. */
+static bool is_in_force(struct kith_reply *r, struct kith_value delegation)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
+	const char *id = kith_reply_text(r, delegation, "id", "");
+	const char *by = kith_reply_text(r, delegation, "by", "");
+	struct kith_value a;
+
+	while (kith_value_next(&walk, &a))
+		if (!kith_reply_bool(a, "retired", false) && strcmp(kith_reply_text(r, a, "id", ""), id) == 0 &&
+		    strcmp(kith_reply_text(r, a, "by", ""), by) == 0)
+			return true;
+	return false;
+}
+
 static enum kith_exit list(struct kith_cli *c, const char *beside)
 {
 	static const char *const heads[] = {"ID", "KIND", "NAMES", "ZONE", "SERVICES", "HOSTS", "UNTIL",
@@ -483,6 +498,8 @@ static enum kith_exit list(struct kith_cli *c, const char *beside)
 				       kith_reply_text(&r, a, "services", "*"), hosts, until, by,
 				       label_of(&labels, kith_reply_text(&r, a, "id", ""))};
 
+		if (is_retired && is_in_force(&r, a))
+			continue;
 		snprintf(hosts, sizeof(hosts), "%llu", (unsigned long long)kith_reply_uint(a, "members", 0));
 		snprintf(until, sizeof(until), "%s", kith_reply_text(&r, a, "until", "")); /* the day */
 		snprintf(by, sizeof(by), "%s", kith_reply_text(&r, a, "by", ""));
