@@ -242,7 +242,7 @@ def lost_revocation_in_pool():
     via.ask("revoke", "--ticket", ticket, *ROOT)
     via.stop()
     first.kith("revoke", "--ticket", pool, *ROOT)
-    fails("a rotation asks for the lost revocation", first.ask("key", "rotate", *ROOT), "revocation_missing")
+    fails("a rotation asks for that revocation", first.ask("key", "rotate", *ROOT), "revocation_missing")
     check("which can be repeated", first.ask("revoke", "--ticket", ticket, *ROOT)["ok"])
     check("and the rotation then succeeds", first.ask("key", "rotate", *ROOT)["ok"])
 
