@@ -139,6 +139,8 @@ libkith_cli_la_SOURCES = \
 	%D%/rpc/on_change.h \
 	%D%/rpc/pages.c \
 	%D%/rpc/pages.h \
+	%D%/rpc/reach.c \
+	%D%/rpc/reach.h \
 	%D%/rpc/ready.c \
 	%D%/rpc/ready.h \
 	%D%/rpc/why.c \

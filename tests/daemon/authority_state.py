@@ -231,6 +231,30 @@ def unready_member():
               "isolated")
 
 
+def silent_members():
+    """The member list says nothing about a cut: after a start, at first, or with only one peer."""
+    clock, first = cluster()
+    peer = join(clock, first, "b", "admit", "b")
+    revoke = ("revoke", "--ticket", first.ask("ticket")["ticket"])
+    first.kith("register", "web:80")
+    first.stop(signal.SIGTERM)
+    peer.process.send_signal(signal.SIGSTOP)
+    first.start(options=("-o", "timing.probe-interval=30s"))
+    fails("a kithd that no member answers confirms no revocation", first.ask(*revoke), "isolated")
+    fails("nor that its services are in use", first.ask("undrain", "--wait", "--for", "0s"), "isolated")
+    check("although it lists the member as alive", first.sees(peer))
+    peer.process.send_signal(signal.SIGCONT)
+    check("one answer is enough, long before the next probe", first.ask(*revoke)["ok"])
+    first.stop()
+    first.start()
+    until(lambda: first.ask("status")["state"] == "healthy")
+    peer.stop()
+    until(lambda: first.sees(peer, "failed"))
+    fails("the only peer may be running behind a cut", first.ask(*revoke), "isolated")
+    check("a deployment goes on without it", first.ask("undrain", "--wait")["ok"])
+    check("that peer itself can be revoked", first.ask("revoke", "b")["ok"])
+
+
 def lost_revocation_in_pool():
     """The signing log has the revocation of a ticket, but the cluster only that of its pool."""
     clock, first = cluster()
@@ -249,14 +273,14 @@ def lost_revocation_in_pool():
 
 def inherited_ticket():
     _, first = cluster()
-    first.kith("authority", "pool", "web", "--name", "web-*")
+    pool = first.ask("authority", "pool", "web", "--name", "web-*")["id"]
     ticket = first.ask("ticket", "-a", "web.pool")["ticket"]
     first.kith("authority", "vouch", "new", "--vouches", "--external", *ROOT)
     first.kith("renew", "a", "-a", "new.authority")
     first.kith("authority", "retire", "--heir", "new.authority", *ROOT)
     rows = [row.split() for row in first.kith("authority", "list").stdout.splitlines()]
-    check("an inherited ticket is not listed as retired",
-          [row[1] for row in rows if row[0] == ticket] == ["ticket"], rows)
+    check("an inherited pool and its ticket are not listed as retired",
+          sorted(row[1] for row in rows if row[0] in (pool, ticket)) == ["pool", "ticket"], rows)
 
 
 def unconfirmed_leave():
@@ -277,4 +301,4 @@ def unconfirmed_leave():
 
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
     other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
-    unready_member, lost_revocation_in_pool, inherited_ticket)
+    unready_member, silent_members, lost_revocation_in_pool, inherited_ticket)

@@ -27,7 +27,7 @@ enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_author
 enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
 				       struct kith_impact *x, const struct kith_revoking *r,
 				       struct kith_reply *reply);
-/* Fails with the code "isolated" if kithd is isolated, and reaches no majority of the members.
+/* Fails with the code "isolated" unless kithd reaches the other members (cli/rpc/reach.h).
  * `noun` names the stored record in the message. */
 enum kith_exit kith_revocation_check_reach(struct kith_cli *c, const char *noun);
 

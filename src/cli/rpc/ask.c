@@ -157,27 +157,6 @@ void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r)
 		     kith_ask_age(r->root, "age_ms", age));
 }
 
-/* Isolation begins when a third has failed, but a majority is the best side of a cut. */
-bool kith_ask_is_cut_off(const struct kith_cli *c)
-{
-	struct kith_cli unreported = *c;
-	struct kith_reply r;
-	struct kith_ask q;
-	bool is_cut_off;
-
-	unreported.json = false;
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	(void)kith_ask(&q, &unreported, "kith.status", &r);
-	is_cut_off = (kith_reply_bool(r.root, "isolated", true) &&
-		     kith_reply_uint(r.root, "members.alive", 0) <=
-			     kith_reply_uint(r.root, "members.failed", 0)) ||
-		     (!kith_reply_bool(r.root, "sync.ready", true) &&
-		      kith_reply_uint(r.root, "members.alive", 0) <= 1);
-	kith_reply_fini(&r);
-	return is_cut_off;
-}
-
 const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool all, char *out, size_t size)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(s, "addrs"));

@@ -52,9 +52,6 @@ const char *kith_ask_pairs(struct kith_value map, const char *path, char *out, s
 const char *kith_ask_incarnation(struct kith_value map, char out[KITH_AGE_TEXT_MAX]);
 /* Tells on stderr when this host may be cut off, with the age of what it knows. */
 void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r);
-/* Returns whether kithd is isolated and reaches no majority of its members, is alone and not
- * ready, or does not answer. */
-bool kith_ask_is_cut_off(const struct kith_cli *c);
 /* Where a SERVICE is (query/codec/calls.h): "10.0.0.5:8080", "[fd00::5]:8080", "web.example.org"; all of its
  * addresses, or the first. Returns out. */
 const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool all, char *out, size_t size);

@@ -452,21 +452,6 @@ static const char *label_of(const struct labels *x, const char *id)
 	return NULL;
 }
 
-/* kithd lists a delegation once for each path to it, and one valid path keeps it in force. */
-static bool is_in_force(struct kith_reply *r, struct kith_value delegation)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
-	const char *id = kith_reply_text(r, delegation, "id", "");
-	const char *by = kith_reply_text(r, delegation, "by", "");
-	struct kith_value a;
-
-	while (kith_value_next(&walk, &a))
-		if (!kith_reply_bool(a, "retired", false) && strcmp(kith_reply_text(r, a, "id", ""), id) == 0 &&
-		    strcmp(kith_reply_text(r, a, "by", ""), by) == 0)
-			return true;
-	return false;
-}
-
 static enum kith_exit list(struct kith_cli *c, const char *beside)
 {
 	static const char *const heads[] = {"ID", "KIND", "NAMES", "ZONE", "SERVICES", "HOSTS", "UNTIL",
@@ -498,7 +483,8 @@ static enum kith_exit list(struct kith_cli *c, const char *beside)
 				       kith_reply_text(&r, a, "services", "*"), hosts, until, by,
 				       label_of(&labels, kith_reply_text(&r, a, "id", ""))};
 
-		if (is_retired && is_in_force(&r, a))
+		/* kithd lists a key once for each path to it, and one valid path keeps it in force. */
+		if (is_retired && kith_vouch_find(&r, cells[0]).at != a.at)
 			continue;
 		snprintf(hosts, sizeof(hosts), "%llu", (unsigned long long)kith_reply_uint(a, "members", 0));
 		snprintf(until, sizeof(until), "%s", kith_reply_text(&r, a, "until", "")); /* the day */

@@ -227,8 +227,8 @@ static void advise(struct kith_cli *c, bool is_ticket, const struct target *t)
 		kith_cli_say(c, "If the ticket belongs to a pool, revoke the pool to expel those too.");
 		kith_cli_say(c, t->is_heard_of ? "Expelled hosts keep the cluster key, so they can still "
 						 "read the identities in handshakes."
-					       : "The ticket was unknown here. If it was in use, the id "
-						 "is wrong: see kith authority list");
+					       : "The ticket was unknown here. If it was in use, check "
+						 "the id: see kith authority list");
 	} else {
 		kith_loss_advise(c, t->impact, &t->mid, &t->cert);
 	}

@@ -4,6 +4,7 @@
 
 #include "cli/host/ssh.h"
 #include "cli/rpc/change.h"
+#include "cli/rpc/reach.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -200,8 +201,7 @@ static enum kith_exit look(struct undrain *u)
 		got = u->id != NULL ? judge(u->cli, &r, u->id) : judge_all(u->cli, &r, &r);
 	if (got == KITH_EXIT_YES && u->id == NULL)
 		got = judge_all(u->cli, &r, &u->before);
-	if (got == KITH_EXIT_YES && kith_reply_bool(r.root, "isolated", false) &&
-	    kith_ask_is_cut_off(u->cli))
+	if (got == KITH_EXIT_YES && kith_reach_test(u->cli) == KITH_REACH_CUT_OFF)
 		got = kith_cli_fail(u->cli, KITH_EXIT_NO, "isolated", "see kith status",
 				    "this host may be cut off, so the other hosts may not use its "
 				    "services");

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * cli/rpc/reach.h: whether a change that kithd has stored can spread to the other members.
+ *
+ * The member list alone does not tell. A kithd that has just started or just been cut off lists
+ * silent members as alive, and one failed member does not make it isolated. So a member must
+ * answer.
+ */
+#ifndef KITH_CLI_REACH_H
+#define KITH_CLI_REACH_H
+
+#include "cli/rpc/ask.h"
+
+enum kith_reach {
+	KITH_REACH_OK,	    /* a member has answered, or no other one should be running */
+	KITH_REACH_UNKNOWN, /* there is none to ask, but kithd is not ready or lists a failed one */
+	KITH_REACH_CUT_OFF  /* kithd or its members are silent, or it is isolated without a majority
+			     */
+};
+
+/* Reports no failure. Takes about 6 s if the members are silent. */
+enum kith_reach kith_reach_test(const struct kith_cli *c);
+
+#endif
