@@ -251,8 +251,40 @@ def silent_members():
     peer.stop()
     until(lambda: first.sees(peer, "failed"))
     fails("the only peer may be running behind a cut", first.ask(*revoke), "isolated")
-    check("a deployment goes on without it", first.ask("undrain", "--wait")["ok"])
+    check("a deployment goes on without it", "no other member" in first.kith("undrain", "--wait").stderr)
     check("that peer itself can be revoked", first.ask("revoke", "b")["ok"])
+
+
+def answering_members():
+    """An application may not ping, and kithd limits the rate of pings."""
+    clock, first = cluster()
+    first.stop()
+    first.start(options=("-o", "control.app-group=*"))
+    first.kith("authority", "vouch", "site", "--name", "s*")
+    site = join(clock, first, "s2", "admit", "s2", "-a", "site.authority")
+    until(lambda: site.sees(first))
+    revoke = ("revoke", "--ticket", first.ask("ticket", *ROOT)["ticket"], *ROOT)
+    check("a loop of revocations succeeds", all(first.ask(*revoke)["ok"] for _ in range(12)))
+    app = ("--socket", str(next(Path().glob("a*app*.sock"))))
+    first.kith(*app, "register", "web:80")
+    check("an application can wait for its service", first.ask(*app, "undrain", "web", "--wait")["ok"])
+    check("a narrowing that expels the asked member succeeds",
+          site.ask("authority", "vouch", "site", "--name", "s1*", "--expel", *ROOT)["ok"])
+    check("and has arrived", until(lambda: not first.sees(site)))
+
+
+def unheard_members():
+    clock, first = cluster()
+    peer = join(clock, first, "b", "admit", "b", "--days", "1")
+    until(lambda: peer.sees(first))
+    revoke = ("revoke", "--ticket", first.ask("ticket")["ticket"])
+    clock.set(1.1)
+    fails("an expired member confirms no revocation", peer.ask(*revoke), "isolated")
+    clock.set(0)
+    until(lambda: first.sees(peer))
+    peer.stop(signal.SIGTERM)
+    until(lambda: first.sees(peer, "restarting"))
+    fails("nor one whose only peer may be back behind a cut", first.ask(*revoke), "isolated")
 
 
 def lost_revocation_in_pool():
@@ -301,4 +333,5 @@ def unconfirmed_leave():
 
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
     other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
-    unready_member, silent_members, lost_revocation_in_pool, inherited_ticket)
+    unready_member, silent_members, answering_members, unheard_members, lost_revocation_in_pool,
+    inherited_ticket)

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/vouch.h"
-#include "cli/rpc/reach.h"
+#include "cli/rpc/ask.h"
 
 #include <time.h>
 
@@ -182,25 +182,30 @@ static enum kith_exit check_listed(struct kith_cli *c, const char *id, bool is_m
 			     "kithd has stored the revocation, but still accepts %s", id);
 }
 
-static enum kith_exit expels_daemon(struct kith_cli *c, const struct kith_impact *x,
-				    const struct kith_mid *target, bool *expels)
+enum kith_exit kith_spread_begin(struct kith_cli *c, const struct kith_impact *x,
+				 const struct kith_mid *target, struct kith_spread *s)
 {
 	struct kith_reply status;
 	const enum kith_exit got = ask_status(c, &status);
 	const char *text = kith_reply_text(&status, status.root, "self.id", "");
 	struct kith_mid self;
 
+	*s = (struct kith_spread){.may_stop = false};
 	if (kith_hex_read(text, self.b, sizeof(self.b)) == 0) {
-		*expels = kith_same_id(&self, target);
+		s->may_stop = kith_same_id(&self, target);
 		for (size_t i = 0; i < x->count; i++)
-			*expels |= kith_same_id(&self, &x->hits[i].id);
+			s->may_stop |= kith_same_id(&self, &x->hits[i].id);
 	}
 	kith_reply_fini(&status);
+	if (s->may_stop)
+		s->reach = kith_reach_test(c);
 	return got;
 }
 
-static enum kith_exit fail_cut_off(struct kith_cli *c, const char *noun)
+enum kith_exit kith_spread_check(struct kith_cli *c, const struct kith_spread *s, const char *noun)
 {
+	if ((s->may_stop ? s->reach : kith_reach_test(c)) == KITH_REACH_OK)
+		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "isolated",
 			     "see kith status; if other members run, repeat the command through "
 			     "one of them\nif they are down, they get it from this kithd when they "
@@ -210,19 +215,15 @@ static enum kith_exit fail_cut_off(struct kith_cli *c, const char *noun)
 			     noun);
 }
 
-enum kith_exit kith_revocation_check_reach(struct kith_cli *c, const char *noun)
-{
-	return kith_reach_test(c) == KITH_REACH_OK ? KITH_EXIT_YES : fail_cut_off(c, noun);
-}
-
 enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
 				       struct kith_impact *x, const struct kith_revoking *r,
 				       struct kith_reply *reply)
 {
 	char id[KITH_ID_TEXT];
 	struct kith_value authority;
-	bool may_stop = false, is_listed, is_cut_off;
-	enum kith_exit got = expels_daemon(c, x, &r->what.target, &may_stop);
+	struct kith_spread spread;
+	enum kith_exit got = kith_spread_begin(c, x, &r->what.target, &spread);
+	bool is_listed;
 
 	kith_hex_write(r->what.target.b, sizeof(r->what.target.b), id);
 	authority = kith_vouch_find(&x->known, id);
@@ -230,18 +231,14 @@ enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_aut
 	/* An authority may repeat its own retirement. */
 	if (got == KITH_EXIT_YES && !kith_reply_bool(authority, "retired", false))
 		got = check_signer(c, signer->path, x);
-	/* A kithd that expels itself cannot be asked afterwards. */
-	is_cut_off = got == KITH_EXIT_YES && may_stop && kith_reach_test(c) != KITH_REACH_OK;
 	if (got == KITH_EXIT_YES)
 		got = kith_revocation_send(c, signer, r, reply);
 	if (got == KITH_EXIT_YES && is_listed)
-		got = check_listed(c, id, r->is_member, may_stop);
-	if (got != KITH_EXIT_YES)
+		got = check_listed(c, id, r->is_member, spread.may_stop);
+	if (got == KITH_EXIT_YES)
+		got = kith_spread_check(c, &spread, "revocation");
+	if (got != KITH_EXIT_YES || is_listed || r->is_below || covers_unlisted(x, &r->what.target))
 		return got;
-	if (may_stop ? is_cut_off : kith_reach_test(c) != KITH_REACH_OK)
-		return fail_cut_off(c, "revocation");
-	if (is_listed || r->is_below || covers_unlisted(x, &r->what.target))
-		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "unconfirmed", higher_hint,
 			     "kithd has stored the revocation, but another authority may have "
 			     "signed for %s, which then stays valid",

@@ -9,6 +9,7 @@
 #define KITH_CLI_REVOCATION_H
 
 #include "cli/admission/impact.h"
+#include "cli/rpc/reach.h"
 
 struct kith_revoking {
 	const char *action; /* for the signing log: "revoked" or "retired" */
@@ -27,8 +28,18 @@ enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_author
 enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
 				       struct kith_impact *x, const struct kith_revoking *r,
 				       struct kith_reply *reply);
-/* Fails with the code "isolated" unless kithd reaches the other members (cli/rpc/reach.h).
- * `noun` names the stored record in the message. */
-enum kith_exit kith_revocation_check_reach(struct kith_cli *c, const char *noun);
+
+/* A kithd that a record expels cannot be asked afterwards, so its reach is tested before. */
+struct kith_spread {
+	bool may_stop;
+	enum kith_reach reach; /* only if it may stop */
+};
+
+/* Precedes the sending of a record about `target` that has the impact `x`. */
+enum kith_exit kith_spread_begin(struct kith_cli *c, const struct kith_impact *x,
+				 const struct kith_mid *target, struct kith_spread *s);
+/* Follows it, and fails with the code "isolated" unless kithd reaches the other members. `noun`
+ * names the record in the message. */
+enum kith_exit kith_spread_check(struct kith_cli *c, const struct kith_spread *s, const char *noun);
 
 #endif

@@ -5,25 +5,33 @@
 #include "client/exchange.h"
 
 #include <string.h>
+#include <time.h>
 
-enum { PINGS_MAX = 3 };
+enum { TARGETS_MAX = 3, PAUSE_MS = 200, PATIENCE_MS = 6000 };
+
+struct own {
+	bool is_in_minority, is_ready, is_expired;
+	uint64_t answer_age_ms;
+};
 
 struct others {
-	char running[PINGS_MAX][2 * sizeof(struct kith_mid) + 1];
+	char running[TARGETS_MAX][2 * sizeof(struct kith_mid) + 1];
 	size_t running_count;
-	bool has_failed; /* without notice, so the member may be running behind a cut */
+	bool has_missing; /* one that should be running, and may be so behind a cut */
 };
 
 static void add_member(struct others *o, struct kith_reply *r, struct kith_value member)
 {
 	const char *state = kith_reply_text(r, member, "state", "");
+	const char *absence = kith_reply_text(r, member, "absence", state);
 
 	if (kith_reply_bool(member, "self", false))
 		return;
 	if (strcmp(state, "alive") != 0 && strcmp(state, "suspect") != 0)
-		o->has_failed |=
-			strcmp(kith_reply_text(r, member, "absence", state), "failed") == 0;
-	else if (o->running_count < PINGS_MAX)
+		o->has_missing |= strcmp(absence, "failed") == 0 ||
+				  strcmp(absence, "overdue") == 0 ||
+				  strcmp(absence, "restarting") == 0;
+	else if (o->running_count < TARGETS_MAX)
 		snprintf(o->running[o->running_count++], sizeof(*o->running), "%s",
 			 kith_reply_text(r, member, "id", ""));
 }
@@ -46,22 +54,19 @@ static bool list_others(struct kith_cli *c, struct others *o)
 	return is_listed;
 }
 
-/* An answer to one of kithd's own probes counts too, because this member may have just died. */
+/* kithd refuses this to an application, and limits its rate. */
 static bool ping(struct kith_cli *c, const char *id)
 {
 	static const char *const results[] = {"ping.direct.result", "ping.via.result",
 					      "ping.tcp.result", "ping.back.result"};
 	struct kith_reply r;
 	struct kith_ask q;
-	const int64_t start_ms = kith_now_ms();
-	bool is_answered;
+	bool is_answered = false;
 
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", id);
 	(void)kith_ask(&q, c, "kith.ping", &r);
-	is_answered = kith_reply_uint(r.root, "age_ms", UINT64_MAX) <
-		      (uint64_t)(kith_now_ms() - start_ms);
 	for (size_t i = 0; i < sizeof(results) / sizeof(*results); i++)
 		is_answered |= strcmp(kith_reply_text(&r, r.root, results[i], ""), "answered") == 0;
 	kith_reply_fini(&r);
@@ -69,40 +74,53 @@ static bool ping(struct kith_cli *c, const char *id)
 }
 
 /* Isolation begins when a third has failed, but a majority is the best side of a cut. */
-static bool is_in_minority(struct kith_cli *c, bool *is_ready)
+static struct own read_status(struct kith_cli *c)
 {
 	struct kith_reply r;
 	struct kith_ask q;
-	bool is_minority;
+	struct own own;
 
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	(void)kith_ask(&q, c, "kith.status", &r);
-	*is_ready = kith_reply_bool(r.root, "sync.ready", true);
-	is_minority = kith_reply_bool(r.root, "isolated", true) &&
-		      kith_reply_uint(r.root, "members.alive", 0) <=
-			      kith_reply_uint(r.root, "members.failed", 0);
+	own = (struct own){
+		.is_in_minority = kith_reply_bool(r.root, "isolated", true) &&
+				  kith_reply_uint(r.root, "members.alive", 0) <=
+					  kith_reply_uint(r.root, "members.failed", 0),
+		.is_ready = kith_reply_bool(r.root, "sync.ready", true),
+		.is_expired = kith_reply_real(r.root, "self.certificate_left_s", 0) < 0,
+		.answer_age_ms = kith_reply_uint(r.root, "age_ms", UINT64_MAX),
+	};
 	kith_reply_fini(&r);
-	return is_minority;
+	return own;
 }
 
 enum kith_reach kith_reach_test(const struct kith_cli *c)
 {
+	const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
+	const int64_t start_ms = kith_now_ms();
 	struct kith_cli unreported = *c;
 	struct others o;
-	bool is_ready;
 
 	unreported.json = false;
-	/* Each round looks again, because a silent member may be one that the change has expelled.
-	 */
+	/* Each round looks again, because the change may have expelled a silent member. */
 	for (size_t round = 0;; round++) {
-		if (is_in_minority(&unreported, &is_ready) || !list_others(&unreported, &o))
+		const uint64_t elapsed_ms = (uint64_t)(kith_now_ms() - start_ms);
+		const struct own own = read_status(&unreported);
+
+		if (own.is_in_minority || !list_others(&unreported, &o))
 			return KITH_REACH_CUT_OFF;
-		if (o.running_count == 0)
-			return o.has_failed || !is_ready ? KITH_REACH_UNKNOWN : KITH_REACH_OK;
-		if (round == PINGS_MAX)
+		if (o.running_count == 0 && own.is_ready)
+			return o.has_missing ? KITH_REACH_UNKNOWN : KITH_REACH_OK;
+		/* Members still answer an expired host, but take nothing from it. */
+		if (o.running_count == 0 || own.is_expired)
+			return KITH_REACH_CUT_OFF;
+		if (own.answer_age_ms < elapsed_ms) /* one of kithd's own probes */
+			return KITH_REACH_OK;
+		if (elapsed_ms >= PATIENCE_MS)
 			return KITH_REACH_CUT_OFF;
 		if (ping(&unreported, o.running[round % o.running_count]))
 			return KITH_REACH_OK;
+		nanosleep(&pause, NULL);
 	}
 }

@@ -13,9 +13,8 @@
 
 enum kith_reach {
 	KITH_REACH_OK,	    /* a member has answered, or no other one should be running */
-	KITH_REACH_UNKNOWN, /* there is none to ask, but kithd is not ready or lists a failed one */
-	KITH_REACH_CUT_OFF  /* kithd or its members are silent, or it is isolated without a majority
-			     */
+	KITH_REACH_UNKNOWN, /* no other member runs, as far as kithd knows, but one should */
+	KITH_REACH_CUT_OFF /* kithd is unanswered, in a minority, expired, or alone and not ready */
 };
 
 /* Reports no failure. Takes about 6 s if the members are silent. */

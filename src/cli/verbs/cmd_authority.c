@@ -241,6 +241,22 @@ static bool is_listed(struct kith_impact *x, const struct kith_mid *id)
 	return x != NULL && kith_vouch_find(&x->known, text).tree != NULL;
 }
 
+static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_file *f,
+			      const struct kith_mid *id, struct kith_impact *x, bool is_narrowed,
+			      bool *is_told)
+{
+	struct kith_spread spread = {.may_stop = false};
+	enum kith_exit got = x != NULL && x->count > 0 ? kith_spread_begin(c, x, id, &spread) : KITH_EXIT_YES;
+
+	if (got == KITH_EXIT_YES)
+		got = kith_vouch_is_pool_file(f) || is_listed(x, id)
+			      ? kith_vouch_tell(c, last_of(f))
+			      : kith_vouch_try_to_tell(c, last_of(f), is_told);
+	if (got == KITH_EXIT_YES && *is_told && is_narrowed)
+		got = kith_spread_check(c, &spread, "narrower scope");
+	return got;
+}
+
 /* The hosts of an unused ticket, and the next renewals, are not among those that check_hosts() finds. */
 static void warn_of_keys_below(struct kith_cli *c, const struct kith_impact *x, const struct kith_mid *id,
 			       const struct kith_vouching *v)
@@ -378,11 +394,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		warn_of_other_parents(c, impact, &id, &v);
 	}
 	if (got == KITH_EXIT_YES)
-		got = is_pool || is_listed(impact, &id)
-			      ? kith_vouch_tell(c, last_of(&f))
-			      : kith_vouch_try_to_tell(c, last_of(&f), &is_told);
-	if (got == KITH_EXIT_YES && is_told && !is_new && kith_former_is_narrowed(&former, &v))
-		got = kith_revocation_check_reach(c, "narrower scope");
+		got = publish(c, &f, &id, impact, !is_new && kith_former_is_narrowed(&former, &v), &is_told);
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
 	kith_impact_close(impact);

@@ -29,6 +29,8 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 	if (reason != NULL)
 		kith_write_key_text(&q.w, "reason", reason);
 	got = kith_change_ask(c, "kith.maintenance", &q, &r);
+	if (got == KITH_EXIT_YES && !c->json)
+		kith_ask_warn(c, &r);
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
 	if (got == KITH_EXIT_YES && !c->json && kith_change_is_none(&r)) {
 		kith_cli_say(c, "%s is already drained; nothing changed",

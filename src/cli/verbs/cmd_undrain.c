@@ -192,6 +192,7 @@ static enum kith_exit judge_all(struct kith_cli *c, struct kith_reply *r,
 /* A program that crashes takes its session along, so the earlier list counts too. */
 static enum kith_exit look(struct undrain *u)
 {
+	enum kith_reach reach = KITH_REACH_OK;
 	struct kith_reply r;
 	enum kith_exit got;
 
@@ -201,7 +202,13 @@ static enum kith_exit look(struct undrain *u)
 		got = u->id != NULL ? judge(u->cli, &r, u->id) : judge_all(u->cli, &r, &r);
 	if (got == KITH_EXIT_YES && u->id == NULL)
 		got = judge_all(u->cli, &r, &u->before);
-	if (got == KITH_EXIT_YES && kith_reach_test(u->cli) == KITH_REACH_CUT_OFF)
+	if (got == KITH_EXIT_YES)
+		reach = kith_reach_test(u->cli);
+	if (reach == KITH_REACH_UNKNOWN)
+		fputs("kith: warning: no other member answers, so only this host may use its "
+		      "services\n",
+		      u->cli->err);
+	if (reach == KITH_REACH_CUT_OFF)
 		got = kith_cli_fail(u->cli, KITH_EXIT_NO, "isolated", "see kith status",
 				    "this host may be cut off, so the other hosts may not use its "
 				    "services");
