@@ -246,8 +246,10 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_fi
 			      bool *is_told)
 {
 	struct kith_spread spread = {.may_stop = false};
-	enum kith_exit got = x != NULL && x->count > 0 ? kith_spread_begin(c, x, id, &spread) : KITH_EXIT_YES;
+	enum kith_exit got = KITH_EXIT_YES;
 
+	if (x != NULL && x->count > 0)
+		got = kith_spread_begin(c, x, id, &spread);
 	if (got == KITH_EXIT_YES)
 		got = kith_vouch_is_pool_file(f) || is_listed(x, id)
 			      ? kith_vouch_tell(c, last_of(f))
@@ -394,7 +396,8 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 		warn_of_other_parents(c, impact, &id, &v);
 	}
 	if (got == KITH_EXIT_YES)
-		got = publish(c, &f, &id, impact, !is_new && kith_former_is_narrowed(&former, &v), &is_told);
+		got = publish(c, &f, &id, impact, !is_new && kith_former_is_narrowed(&former, &v),
+			      &is_told);
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
 	kith_impact_close(impact);
