@@ -327,7 +327,7 @@ def absent_during_an_expulsion():
     for host in revoked, outside:
         until(lambda: any(a["retired"] for a in host.ask("authority", "list")["authorities"]))
         host.stop(signal.SIGTERM)
-    web.kith("revoke", "b1", *NEW)
+    web.kith("revoke", "b1", *NEW, code=6)  # stored, but c1 could be back behind a cut
     revoked.launch()
     check("a delegate's host learns that the heir has revoked it", revoked.process.wait(30) == 78)
     web.kith("authority", "vouch", "site", "--name", "b*", "--expel", *NEW)
