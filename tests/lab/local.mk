@@ -15,6 +15,7 @@ slow_scripts += \
 	%D%/case_addresses.py \
 	%D%/case_aged.py \
 	%D%/case_agent.py \
+	%D%/case_blocked_udp.py \
 	%D%/case_crash.py \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \

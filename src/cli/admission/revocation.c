@@ -198,21 +198,29 @@ enum kith_exit kith_spread_begin(struct kith_cli *c, const struct kith_impact *x
 	}
 	kith_reply_fini(&status);
 	if (s->may_stop)
-		s->reach = kith_reach_test(c);
+		s->reach = kith_reach_test(c, false);
 	return got;
 }
 
 enum kith_exit kith_spread_check(struct kith_cli *c, const struct kith_spread *s, const char *noun)
 {
-	if ((s->may_stop ? s->reach : kith_reach_test(c)) == KITH_REACH_OK)
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "isolated",
-			     "see kith status; if other members run, repeat the command through "
-			     "one of them\nif they are down, they get it from this kithd when they "
-			     "return",
-			     "kithd has stored the %s, but may be cut off, so other members may "
-			     "not know of it",
-			     noun);
+	const char *hint = s->may_stop ? "kithd has expelled itself, so repeat the command through "
+					 "another member"
+				       : "see kith status; if other members run, repeat the "
+					 "command through one of them\nif they are down, they get "
+					 "it from this kithd when they return";
+
+	if ((s->may_stop ? s->reach : kith_reach_test(c, true)) != KITH_REACH_OK)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "isolated", hint,
+				     "kithd has stored the %s, but may be cut off, so other "
+				     "members may not know of it",
+				     noun);
+	if (s->may_stop)
+		fprintf(c->err,
+			"kith: warning: kithd has expelled itself, so it sends the %s only once\n"
+			"      To be sure, repeat the command through another member.\n",
+			noun);
+	return KITH_EXIT_YES;
 }
 
 enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,

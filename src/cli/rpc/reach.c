@@ -7,11 +7,18 @@
 #include <string.h>
 #include <time.h>
 
-enum { TARGETS_MAX = 3, PAUSE_MS = 200, PATIENCE_MS = 6000 };
+enum {
+	TARGETS_MAX = 3,
+	PAUSE_MS = 200,
+	PATIENCE_MS = 6000,
+	SYNC_PATIENCE_MS = 20000 /* kithd starts a sync at least every 10 s, after a probe by TCP */
+};
+
+enum answer { ANSWER_NONE, ANSWER_TCP, ANSWER_UDP };
 
 struct own {
 	bool is_in_minority, is_ready, is_expired;
-	uint64_t answer_age_ms;
+	uint64_t answer_age_ms, sync_age_ms;
 };
 
 struct others {
@@ -54,23 +61,29 @@ static bool list_others(struct kith_cli *c, struct others *o)
 	return is_listed;
 }
 
-/* kithd refuses this to an application, and limits its rate. */
-static bool ping(struct kith_cli *c, const char *id)
+static bool is_answered(struct kith_reply *r, const char *path)
 {
-	static const char *const results[] = {"ping.direct.result", "ping.via.result",
-					      "ping.tcp.result", "ping.back.result"};
+	return strcmp(kith_reply_text(r, r->root, path, ""), "answered") == 0;
+}
+
+/* kithd refuses this to an application, and limits its rate. */
+static enum answer ping(struct kith_cli *c, const char *id)
+{
+	enum answer answer = ANSWER_NONE;
 	struct kith_reply r;
 	struct kith_ask q;
-	bool is_answered = false;
 
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", id);
 	(void)kith_ask(&q, c, "kith.ping", &r);
-	for (size_t i = 0; i < sizeof(results) / sizeof(*results); i++)
-		is_answered |= strcmp(kith_reply_text(&r, r.root, results[i], ""), "answered") == 0;
+	if (is_answered(&r, "ping.direct.result") || is_answered(&r, "ping.via.result") ||
+	    is_answered(&r, "ping.back.result"))
+		answer = ANSWER_UDP;
+	else if (is_answered(&r, "ping.tcp.result"))
+		answer = ANSWER_TCP;
 	kith_reply_fini(&r);
-	return is_answered;
+	return answer;
 }
 
 /* Isolation begins when a third has failed, but a majority is the best side of a cut. */
@@ -90,16 +103,19 @@ static struct own read_status(struct kith_cli *c)
 		.is_ready = kith_reply_bool(r.root, "sync.ready", true),
 		.is_expired = kith_reply_real(r.root, "self.certificate_left_s", 0) < 0,
 		.answer_age_ms = kith_reply_uint(r.root, "age_ms", UINT64_MAX),
+		.sync_age_ms = kith_reply_uint(r.root, "sync.synced_age_ms", UINT64_MAX),
 	};
 	kith_reply_fini(&r);
 	return own;
 }
 
-enum kith_reach kith_reach_test(const struct kith_cli *c)
+enum kith_reach kith_reach_test(const struct kith_cli *c, bool may_sync)
 {
 	const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
 	const int64_t start_ms = kith_now_ms();
 	struct kith_cli unreported = *c;
+	enum answer answer;
+	bool lacks_udp = false;
 	struct others o;
 
 	unreported.json = false;
@@ -115,12 +131,16 @@ enum kith_reach kith_reach_test(const struct kith_cli *c)
 		/* Members still answer an expired host, but take nothing from it. */
 		if (o.running_count == 0 || own.is_expired)
 			return KITH_REACH_CUT_OFF;
-		if (own.answer_age_ms < elapsed_ms) /* one of kithd's own probes */
+		/* kithd's own probes count too, unless they may have been answered by TCP. */
+		if (lacks_udp ? may_sync && own.sync_age_ms < elapsed_ms
+			      : own.answer_age_ms < elapsed_ms)
 			return KITH_REACH_OK;
-		if (elapsed_ms >= PATIENCE_MS)
+		if (elapsed_ms >= (lacks_udp && may_sync ? SYNC_PATIENCE_MS : PATIENCE_MS))
 			return KITH_REACH_CUT_OFF;
-		if (ping(&unreported, o.running[round % o.running_count]))
+		answer = ping(&unreported, o.running[round % o.running_count]);
+		if (answer == ANSWER_UDP)
 			return KITH_REACH_OK;
+		lacks_udp |= answer == ANSWER_TCP;
 		nanosleep(&pause, NULL);
 	}
 }

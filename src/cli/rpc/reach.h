@@ -4,7 +4,7 @@
  *
  * The member list alone does not tell. A kithd that has just started or just been cut off lists
  * silent members as alive, and one failed member does not make it isolated. So a member must
- * answer.
+ * answer. Gossip travels by UDP, so after an answer by TCP alone, a sync must also have run.
  */
 #ifndef KITH_CLI_REACH_H
 #define KITH_CLI_REACH_H
@@ -17,7 +17,8 @@ enum kith_reach {
 	KITH_REACH_CUT_OFF /* kithd is unanswered, in a minority, expired, or alone and not ready */
 };
 
-/* Reports no failure. Takes about 6 s if the members are silent. */
-enum kith_reach kith_reach_test(const struct kith_cli *c);
+/* Reports no failure. Takes about 6 s if the members are silent, and up to 20 s without UDP.
+ * may_sync: kithd has the change already, so a sync carries it. */
+enum kith_reach kith_reach_test(const struct kith_cli *c, bool may_sync);
 
 #endif

@@ -254,8 +254,9 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_fi
 		got = kith_vouch_is_pool_file(f) || is_listed(x, id)
 			      ? kith_vouch_tell(c, last_of(f))
 			      : kith_vouch_try_to_tell(c, last_of(f), is_told);
-	if (got == KITH_EXIT_YES && *is_told && is_narrowed)
-		got = kith_spread_check(c, &spread, "narrower scope");
+	/* A repeated narrowing looks like an extension to the kithd that took the first one. */
+	if (got == KITH_EXIT_YES && *is_told && (is_narrowed || is_listed(x, id)))
+		got = kith_spread_check(c, &spread, "new scope");
 	return got;
 }
 
