@@ -208,8 +208,10 @@ static void begin(struct kith_daemon *d)
 static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct kith_report *r)
 {
 	struct kith_report hints = {0};
-	int code = kith_file_exit_code(kith_state_open(&d->state, d->source.state_path, r));
+	int code;
 
+	kith_state_await_start(d->source.state_path);
+	code = kith_file_exit_code(kith_state_open(&d->state, d->source.state_path, r));
 	if (code != 0)
 		return code;
 	d->host.log = kith_log_new(

@@ -9,7 +9,10 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
+
+enum { DEFER_MAX_MS = 10000 };
 
 static const struct kith_field fields[] = {{"identity", 1, 1, false, kith_field_key, 0, 0, 0}};
 
@@ -93,6 +96,34 @@ void kith_state_close(struct kith_state *s)
 {
 	close(s->lock_fd); /* releases the lock; the file stays, so that the lock stays one file */
 	s->lock_fd = -1;
+}
+
+static int lock_directory(const char *path, int operation, int wait_ms)
+{
+	enum { POLL_MS = 5 };
+	const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	for (; fd >= 0 && flock(fd, operation | LOCK_NB) != 0; wait_ms -= POLL_MS) {
+		if (errno != EWOULDBLOCK || wait_ms <= 0) {
+			close(fd);
+			return -1;
+		}
+		nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
+	}
+	return fd;
+}
+
+int kith_state_defer_start(const char *path)
+{
+	return lock_directory(path, LOCK_EX, DEFER_MAX_MS);
+}
+
+void kith_state_await_start(const char *path)
+{
+	const int fd = lock_directory(path, LOCK_SH, DEFER_MAX_MS);
+
+	if (fd >= 0)
+		close(fd);
 }
 
 const char *kith_state_path(const struct kith_state *s, const char *name, char *out)

@@ -70,6 +70,11 @@ struct kith_state {
 KITH_MUST_USE enum kith_file_result kith_state_open(struct kith_state *s, const char *path,
 						    struct kith_report *r);
 void kith_state_close(struct kith_state *s);
+/* Holds the next kithd back until the returned descriptor is closed, so that a command can take the
+ * lock in the middle of a restart. Returns -1 on failure. It flock()s the directory itself. */
+int kith_state_defer_start(const char *path);
+/* Waits for the end of that, for up to ten seconds. */
+void kith_state_await_start(const char *path);
 /* "PATH/NAME" into out, which has KITH_PATH_MAX bytes; returns out. */
 const char *kith_state_path(const struct kith_state *s, const char *name, char *out);
 

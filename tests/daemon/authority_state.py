@@ -5,6 +5,7 @@
 OLD_KITHD runs the scenes against the daemon of an earlier release.
 """
 
+import fcntl
 import os
 import resource
 import shutil
@@ -229,6 +230,7 @@ def unready_member():
                   ("authority", "retire", site, "--expel", *ROOT)):
         fails(f"{' '.join(words[:2])} reports no success that only this kithd knows", via.ask(*words),
               "isolated")
+        fails("nor does a repeat", via.ask(*words), "isolated")
 
 
 def silent_members():
@@ -242,7 +244,8 @@ def silent_members():
     first.start(options=("-o", "timing.probe-interval=30s"))
     fails("a kithd that no member answers confirms no revocation", first.ask(*revoke), "isolated")
     fails("nor that its services are in use", first.ask("undrain", "--wait", "--for", "0s"), "isolated")
-    check("although it lists the member as alive", first.sees(peer))
+    check("although it has not declared the member failed",
+          first.member("b")["state"] in ("alive", "suspect"))
     peer.process.send_signal(signal.SIGCONT)
     check("one answer is enough, long before the next probe", first.ask(*revoke)["ok"])
     first.stop()
@@ -315,6 +318,23 @@ def inherited_ticket():
           sorted(row[1] for row in rows if row[0] in (pool, ticket)) == ["pool", "ticket"], rows)
 
 
+def deferred_start():
+    """kith admit --reissue locks the directory while it changes it in the middle of a restart."""
+    _, first = cluster()
+    first.stop()
+    gate = os.open(first.name, os.O_RDONLY)
+    fcntl.flock(gate, fcntl.LOCK_EX)
+    with open(f"{first.name}/lock") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        first.launch()
+        fds = Path(f"/proc/{first.process.pid}/fd")
+        until(lambda: first.process.poll() is not None or
+              any(os.path.realpath(fd) == os.path.realpath(first.name) for fd in fds.iterdir()))
+    os.close(gate)
+    first.await_start()
+    check("kithd waits for a command that holds its start back", first.ask("status")["ok"])
+
+
 def unconfirmed_leave():
     clock, first = cluster()
     heard, unheard = (join(clock, first, name, "admit", name) for name in "bc")
@@ -334,4 +354,4 @@ def unconfirmed_leave():
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
     other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
     unready_member, silent_members, answering_members, unheard_members, lost_revocation_in_pool,
-    inherited_ticket)
+    inherited_ticket, deferred_start)

@@ -32,7 +32,14 @@ STAND_INS = {
     "scp": r"""exec cp -p $(echo "$@" | sed -E 's|(root@)?([a-z0-9-]+):|/lab/\2/|g')""",
     "systemctl": """
         case $* in
+        'try-restart --no-block kithd')
+            pid=$(cat ~/kithd.pid) && kill "$pid" || exit 0
+            (while grep -qs '^State:.[^Z]' "/proc/$pid/status"; do sleep 0.02; done
+                exec kithd) >>~/kithd.log 2>&1 &
+            echo $! >~/kithd.pid
+            exec touch ~/restarting ;;
         'start kithd' | 'enable --now kithd')
+            ! rm ~/restarting 2>/dev/null || exec kith -q wait 'members>=1'
             # With the file "late", the unit is active before kithd listens, as after an expiry.
             (test ! -e ~/late || sleep 1; exec kithd) >>~/kithd.log 2>&1 &
             echo $! >~/kithd.pid

@@ -6,6 +6,7 @@
 #include "cli/host/child.h"
 #include "cli/host/spawn.h"
 #include "cli/rpc/caller.h"
+#include "client/exchange.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -78,7 +79,8 @@ static enum kith_exit describe(struct step *s)
 	return KITH_EXIT_YES;
 }
 
-static enum kith_exit systemctl(struct kith_cli *c, const char *verb, const char *option)
+static enum kith_exit systemctl(struct kith_cli *c, const char *verb, const char *option,
+				const char *purpose)
 {
 	const char *const argv[] = {"systemctl", verb, option != NULL ? option : "kithd",
 				    option != NULL ? "kithd" : NULL, NULL};
@@ -89,11 +91,11 @@ static enum kith_exit systemctl(struct kith_cli *c, const char *verb, const char
 		c, KITH_EXIT_REFUSED, "remote",
 		"remove the cause above, or do it yourself if the host has no systemd; then "
 		"repeat this command",
-		"cannot %s kithd", option != NULL ? "start" : verb);
+		"cannot %s kithd", purpose);
 }
 
 /* A running kithd ignores a broken configuration, but does not start with one. */
-static enum kith_exit stop_daemon(struct kith_cli *c)
+static enum kith_exit check_config(struct kith_cli *c)
 {
 	char self[KITH_PLACE_MAX];
 	const char *const argv[] = {
@@ -103,7 +105,27 @@ static enum kith_exit stop_daemon(struct kith_cli *c)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "remote",
 				     "correct the errors above, then repeat this command",
 				     "kithd would not start again, so this host is unchanged");
-	return systemctl(c, "stop", NULL);
+	return KITH_EXIT_YES;
+}
+
+/* systemd holds kithd's listeners open across a restart, but not across a stop. So this begins a
+ * restart, whose second half waits until *gate_fd is closed. */
+static enum kith_exit pause_daemon(struct step *s, int *gate_fd)
+{
+	enum { WAIT_MS = 20000, POLL_MS = 5 }; /* systemd kills kithd after 15 s */
+	const int64_t deadline_ms = kith_now_ms() + WAIT_MS;
+
+	if (check_config(s->c) != KITH_EXIT_YES)
+		return s->c->failure.exit;
+	*gate_fd = kith_state_defer_start(s->in.state_dir);
+	if (*gate_fd < 0)
+		return systemctl(s->c, "stop", NULL, "stop");
+	if (systemctl(s->c, "try-restart", "--no-block", "stop") != KITH_EXIT_YES)
+		return s->c->failure.exit;
+	while (kith_receipt_holder(s->in.state_dir) != KITH_HOLDER_NONE &&
+	       kith_now_ms() < deadline_ms)
+		(void)poll(NULL, 0, POLL_MS);
+	return KITH_EXIT_YES;
 }
 
 /* A member gets only the certificate, because the step "mend" first tests other keys and seeds. */
@@ -123,19 +145,24 @@ static enum kith_exit install(struct step *s)
 {
 	const enum kith_holder holder = kith_receipt_holder(s->in.state_dir);
 	const bool restarts = holder != KITH_HOLDER_NONE && holder != KITH_HOLDER_EMBEDDED;
+	enum kith_exit got = read_file(s);
+	int gate_fd = -1;
 
-	if (read_file(s) != KITH_EXIT_YES || (restarts && stop_daemon(s->c) != KITH_EXIT_YES))
-		return s->c->failure.exit;
-	if (!kith_reply_bool(s->request->root, "keeps_keys", false) ||
-	    keep_keys(s) == KITH_EXIT_YES) {
+	if (got == KITH_EXIT_YES && restarts)
+		got = pause_daemon(s, &gate_fd);
+	if (got == KITH_EXIT_YES && (!kith_reply_bool(s->request->root, "keeps_keys", false) ||
+				     keep_keys(s) == KITH_EXIT_YES)) {
 		s->e.in.is_forced = true;
 		s->e.is_first = kith_reply_bool(s->request->root, "first", false);
 		(void)kith_install_file(&s->in, s->c, &s->file, &s->e);
 	}
 	kith_install_close(&s->in);
 	kith_enrol_close(&s->e);
+	if (gate_fd >= 0)
+		close(gate_fd);
 	kith_write_key_bool(s->reply, "restarted",
-			    restarts && systemctl(s->c, "start", NULL) == KITH_EXIT_YES);
+			    restarts && got == KITH_EXIT_YES &&
+				    systemctl(s->c, "start", NULL, "start") == KITH_EXIT_YES);
 	return s->c->failure.exit;
 }
 
@@ -172,7 +199,7 @@ static enum kith_exit start(struct step *s)
 
 	if (reach_daemon(&before) == KITH_EXIT_YES)
 		return KITH_EXIT_YES;
-	if (systemctl(&starting, "enable", "--now") == KITH_EXIT_YES)
+	if (systemctl(&starting, "enable", "--now", "start") == KITH_EXIT_YES)
 		await_socket(s->c);
 	if (reach_daemon(&starting) == KITH_EXIT_YES)
 		kith_write_key_bool(s->reply, "started", true);
