@@ -276,6 +276,20 @@ def answering_members():
     check("and has arrived", until(lambda: not first.sees(site)))
 
 
+def expelled_together():
+    """Members that the same record expels cannot keep it for the others."""
+    clock, first = cluster()
+    first.kith("authority", "vouch", "site", "--name", "s*")
+    asked, sibling = (join(clock, first, name, "admit", name, "-a", "site.authority")
+                      for name in ("s1", "s2"))
+    until(lambda: asked.sees(sibling))
+    first.stop()
+    narrow = ("authority", "vouch", "site", "--expel", *ROOT, "--name")
+    answer = first.ask(*narrow, "s1")
+    check("a narrowing without any kithd says that it told none", answer.get("told") is False, answer)
+    fails("the answer of an expelled member confirms nothing", asked.ask(*narrow, "x*"), "isolated")
+
+
 def unheard_members():
     clock, first = cluster()
     peer = join(clock, first, "b", "admit", "b", "--days", "1")
@@ -354,4 +368,4 @@ def unconfirmed_leave():
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
     other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
     unready_member, silent_members, answering_members, unheard_members, lost_revocation_in_pool,
-    inherited_ticket, deferred_start)
+    inherited_ticket, deferred_start, expelled_together)

@@ -182,23 +182,37 @@ static enum kith_exit check_listed(struct kith_cli *c, const char *id, bool is_m
 			     "kithd has stored the revocation, but still accepts %s", id);
 }
 
+struct record {
+	const struct kith_impact *impact;
+	const struct kith_mid *target;
+};
+
+static bool expels(const void *context, const char *id)
+{
+	const struct record *r = context;
+	struct kith_mid mid;
+	bool is_hit;
+
+	if (kith_hex_read(id, mid.b, sizeof(mid.b)) != 0)
+		return false;
+	is_hit = kith_same_id(&mid, r->target);
+	for (size_t i = 0; i < r->impact->count; i++)
+		is_hit |= kith_same_id(&mid, &r->impact->hits[i].id);
+	return is_hit;
+}
+
 enum kith_exit kith_spread_begin(struct kith_cli *c, const struct kith_impact *x,
 				 const struct kith_mid *target, struct kith_spread *s)
 {
+	const struct record record = {x, target};
 	struct kith_reply status;
 	const enum kith_exit got = ask_status(c, &status);
-	const char *text = kith_reply_text(&status, status.root, "self.id", "");
-	struct kith_mid self;
 
-	*s = (struct kith_spread){.may_stop = false};
-	if (kith_hex_read(text, self.b, sizeof(self.b)) == 0) {
-		s->may_stop = kith_same_id(&self, target);
-		for (size_t i = 0; i < x->count; i++)
-			s->may_stop |= kith_same_id(&self, &x->hits[i].id);
-	}
+	*s = (struct kith_spread){
+		.may_stop = expels(&record, kith_reply_text(&status, status.root, "self.id", ""))};
 	kith_reply_fini(&status);
 	if (s->may_stop)
-		s->reach = kith_reach_test(c, false);
+		s->reach = kith_reach_test(c, &(struct kith_expulsion){expels, &record});
 	return got;
 }
 
@@ -210,7 +224,7 @@ enum kith_exit kith_spread_check(struct kith_cli *c, const struct kith_spread *s
 					 "command through one of them\nif they are down, they get "
 					 "it from this kithd when they return";
 
-	if ((s->may_stop ? s->reach : kith_reach_test(c, true)) != KITH_REACH_OK)
+	if ((s->may_stop ? s->reach : kith_reach_test(c, NULL)) != KITH_REACH_OK)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "isolated", hint,
 				     "kithd has stored the %s, but may be cut off, so other "
 				     "members may not know of it",

@@ -112,7 +112,7 @@ static enum kith_exit check_config(struct kith_cli *c)
  * restart, whose second half waits until *gate_fd is closed. */
 static enum kith_exit pause_daemon(struct step *s, int *gate_fd)
 {
-	enum { WAIT_MS = 20000, POLL_MS = 5 }; /* systemd kills kithd after 15 s */
+	enum { WAIT_MS = 10000, POLL_MS = 5 }; /* within KITH_SSH_GRACE_MS */
 	const int64_t deadline_ms = kith_now_ms() + WAIT_MS;
 
 	if (check_config(s->c) != KITH_EXIT_YES)

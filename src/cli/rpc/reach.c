@@ -8,13 +8,13 @@
 #include <time.h>
 
 enum {
-	TARGETS_MAX = 3,
 	PAUSE_MS = 200,
+	PING_TIMEOUT_MS = 3000, /* kithd answers after 2 s if a path is silent */
 	PATIENCE_MS = 6000,
 	SYNC_PATIENCE_MS = 20000 /* kithd starts a sync at least every 10 s, after a probe by TCP */
 };
 
-enum answer { ANSWER_NONE, ANSWER_TCP, ANSWER_UDP };
+enum answer { ANSWER_NONE, ANSWER_REFUSED, ANSWER_TCP, ANSWER_UDP };
 
 struct own {
 	bool is_in_minority, is_ready, is_expired;
@@ -22,25 +22,33 @@ struct own {
 };
 
 struct others {
-	char running[TARGETS_MAX][2 * sizeof(struct kith_mid) + 1];
-	size_t running_count;
+	const struct kith_expulsion *expulsion;
+	/* The running member that kithd heard last, if possible one that stays; or "". */
+	char target[2 * sizeof(struct kith_mid) + 1];
+	uint64_t target_age_ms;
+	bool does_target_stay;
 	bool has_missing; /* one that should be running, and may be so behind a cut */
 };
 
 static void add_member(struct others *o, struct kith_reply *r, struct kith_value member)
 {
+	const char *id = kith_reply_text(r, member, "id", "");
 	const char *state = kith_reply_text(r, member, "state", "");
 	const char *absence = kith_reply_text(r, member, "absence", state);
+	const uint64_t age_ms = kith_reply_uint(member, "seen_age_ms", UINT64_MAX);
+	const bool stays = o->expulsion == NULL || !o->expulsion->hits(o->expulsion->context, id);
 
 	if (kith_reply_bool(member, "self", false))
 		return;
-	if (strcmp(state, "alive") != 0 && strcmp(state, "suspect") != 0)
-		o->has_missing |= strcmp(absence, "failed") == 0 ||
-				  strcmp(absence, "overdue") == 0 ||
-				  strcmp(absence, "restarting") == 0;
-	else if (o->running_count < TARGETS_MAX)
-		snprintf(o->running[o->running_count++], sizeof(*o->running), "%s",
-			 kith_reply_text(r, member, "id", ""));
+	if (strcmp(state, "alive") != 0 && strcmp(state, "suspect") != 0) {
+		o->has_missing |= stays && (strcmp(absence, "failed") == 0 ||
+					    strcmp(absence, "overdue") == 0 ||
+					    strcmp(absence, "restarting") == 0);
+	} else if (stays != o->does_target_stay ? stays : age_ms <= o->target_age_ms) {
+		snprintf(o->target, sizeof(o->target), "%s", id);
+		o->target_age_ms = age_ms;
+		o->does_target_stay = stays;
+	}
 }
 
 static bool list_others(struct kith_cli *c, struct others *o)
@@ -50,7 +58,6 @@ static bool list_others(struct kith_cli *c, struct others *o)
 	const bool is_listed = kith_pages_fetch(c, NULL, &members, &p) == KITH_EXIT_YES;
 	struct kith_value member;
 
-	*o = (struct others){.running_count = 0};
 	for (size_t i = 0; is_listed && i < p.count; i++) {
 		struct kith_value_walk walk = kith_pages_walk(&p, i, &members);
 
@@ -76,9 +83,10 @@ static enum answer ping(struct kith_cli *c, const char *id)
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", id);
-	(void)kith_ask(&q, c, "kith.ping", &r);
-	if (is_answered(&r, "ping.direct.result") || is_answered(&r, "ping.via.result") ||
-	    is_answered(&r, "ping.back.result"))
+	if (kith_ask(&q, c, "kith.ping", &r) != KITH_EXIT_YES)
+		answer = ANSWER_REFUSED;
+	else if (is_answered(&r, "ping.direct.result") || is_answered(&r, "ping.via.result") ||
+		 is_answered(&r, "ping.back.result"))
 		answer = ANSWER_UDP;
 	else if (is_answered(&r, "ping.tcp.result"))
 		answer = ANSWER_TCP;
@@ -109,38 +117,42 @@ static struct own read_status(struct kith_cli *c)
 	return own;
 }
 
-enum kith_reach kith_reach_test(const struct kith_cli *c, bool may_sync)
+enum kith_reach kith_reach_test(const struct kith_cli *c, const struct kith_expulsion *coming)
 {
 	const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
 	const int64_t start_ms = kith_now_ms();
 	struct kith_cli unreported = *c;
-	enum answer answer;
-	bool lacks_udp = false;
-	struct others o;
+	enum answer answer = ANSWER_NONE;
+	uint64_t patience_ms = PATIENCE_MS;
 
 	unreported.json = false;
+	if (unreported.timeout_ms < PING_TIMEOUT_MS)
+		unreported.timeout_ms = PING_TIMEOUT_MS;
 	/* Each round looks again, because the change may have expelled a silent member. */
-	for (size_t round = 0;; round++) {
+	for (;; nanosleep(&pause, NULL)) {
 		const uint64_t elapsed_ms = (uint64_t)(kith_now_ms() - start_ms);
 		const struct own own = read_status(&unreported);
+		struct others o = {.expulsion = coming, .target_age_ms = UINT64_MAX};
 
 		if (own.is_in_minority || !list_others(&unreported, &o))
 			return KITH_REACH_CUT_OFF;
-		if (o.running_count == 0 && own.is_ready)
-			return o.has_missing ? KITH_REACH_UNKNOWN : KITH_REACH_OK;
-		/* Members still answer an expired host, but take nothing from it. */
-		if (o.running_count == 0 || own.is_expired)
+		if (!o.does_target_stay && own.is_ready && o.has_missing)
+			return KITH_REACH_UNKNOWN;
+		if (*o.target == '\0')
+			return own.is_ready ? KITH_REACH_OK : KITH_REACH_CUT_OFF;
+		if (own.is_expired) /* members still answer it, but take nothing from it */
 			return KITH_REACH_CUT_OFF;
-		/* kithd's own probes count too, unless they may have been answered by TCP. */
-		if (lacks_udp ? may_sync && own.sync_age_ms < elapsed_ms
-			      : own.answer_age_ms < elapsed_ms)
+		/* kithd's own probes are the last resort, because TCP may have answered them. */
+		if (coming == NULL &&
+		    (own.sync_age_ms < elapsed_ms ||
+		     (answer == ANSWER_REFUSED && own.answer_age_ms < elapsed_ms)))
 			return KITH_REACH_OK;
-		if (elapsed_ms >= (lacks_udp && may_sync ? SYNC_PATIENCE_MS : PATIENCE_MS))
+		if (elapsed_ms >= patience_ms)
 			return KITH_REACH_CUT_OFF;
-		answer = ping(&unreported, o.running[round % o.running_count]);
+		answer = ping(&unreported, o.target);
 		if (answer == ANSWER_UDP)
 			return KITH_REACH_OK;
-		lacks_udp |= answer == ANSWER_TCP;
-		nanosleep(&pause, NULL);
+		if (answer == ANSWER_TCP && coming == NULL)
+			patience_ms = SYNC_PATIENCE_MS;
 	}
 }

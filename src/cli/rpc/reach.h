@@ -17,8 +17,14 @@ enum kith_reach {
 	KITH_REACH_CUT_OFF /* kithd is unanswered, in a minority, expired, or alone and not ready */
 };
 
+/* A change that will expel kithd itself, so that no sync can carry it. */
+struct kith_expulsion {
+	bool (*hits)(const void *context, const char *id); /* whether it expels that member too */
+	const void *context;
+};
+
 /* Reports no failure. Takes about 6 s if the members are silent, and up to 20 s without UDP.
- * may_sync: kithd has the change already, so a sync carries it. */
-enum kith_reach kith_reach_test(const struct kith_cli *c, bool may_sync);
+ * `coming` is NULL if kithd has the change already. */
+enum kith_reach kith_reach_test(const struct kith_cli *c, const struct kith_expulsion *coming);
 
 #endif

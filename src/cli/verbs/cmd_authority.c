@@ -248,7 +248,7 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_fi
 	struct kith_spread spread = {.may_stop = false};
 	enum kith_exit got = KITH_EXIT_YES;
 
-	if (x != NULL && x->count > 0)
+	if (x != NULL && x->known.is_complete && x->count > 0)
 		got = kith_spread_begin(c, x, id, &spread);
 	if (got == KITH_EXIT_YES)
 		got = kith_vouch_is_pool_file(f) || is_listed(x, id)

@@ -438,9 +438,9 @@ def delegate(c, d, _):
 
 
 def revoke(c, d, mid):
-    """A host without a view of the cluster refuses; the next settling repeats the revocation."""
+    """A host that is unready or unanswered refuses; the next settling repeats the revocation."""
     request = Request("cli", ["revoke", mid, *c.authority], None, None)
-    reply = change(c, d, request, {}, refusals=["not_ready"])
+    reply = change(c, d, request, {}, refusals=["not_ready", "isolated"])
     c.revoked[mid] = d if reply.outcome == KEPT else None
 
 
