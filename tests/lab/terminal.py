@@ -32,6 +32,7 @@ STAND_INS = {
     "scp": r"""exec cp -p $(echo "$@" | sed -E 's|(root@)?([a-z0-9-]+):|/lab/\2/|g')""",
     "systemctl": """
         case $* in
+        'is-active --quiet kithd') exec test -e ~/kithd.pid ;;
         'try-restart --no-block kithd')
             pid=$(cat ~/kithd.pid) && kill "$pid" || exit 0
             (while grep -qs '^State:.[^Z]' "/proc/$pid/status"; do sleep 0.02; done

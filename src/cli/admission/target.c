@@ -112,12 +112,15 @@ static enum kith_exit check_config(struct kith_cli *c)
  * restart, whose second half waits until *gate_fd is closed. */
 static enum kith_exit pause_daemon(struct step *s, int *gate_fd)
 {
-	enum { WAIT_MS = 10000, POLL_MS = 5 }; /* within KITH_SSH_GRACE_MS */
-	const int64_t deadline_ms = kith_now_ms() + WAIT_MS;
+	enum { POLL_MS = 5 };
+	static const char *const is_active[] = {"systemctl", "is-active", "--quiet", "kithd", NULL};
+	/* The units that require kithd stop first, which may take long. */
+	const int64_t deadline_ms = kith_now_ms() + s->c->timeout_ms;
 
 	if (check_config(s->c) != KITH_EXIT_YES)
 		return s->c->failure.exit;
-	*gate_fd = kith_state_defer_start(s->in.state_dir);
+	if (kith_spawn_wait(is_active, STDIN_FILENO) == 0)
+		*gate_fd = kith_state_defer_start(s->in.state_dir);
 	if (*gate_fd < 0)
 		return systemctl(s->c, "stop", NULL, "stop");
 	if (systemctl(s->c, "try-restart", "--no-block", "stop") != KITH_EXIT_YES)
