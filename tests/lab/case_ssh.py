@@ -207,6 +207,10 @@ def via():
     denied = "FAULT='exec setpriv --bounding-set -all kith remote -s closed/socket'"
     expect("a denied socket counts as unreachable", f"mkdir -m 0 closed; {denied} kith --via one", 3,
            "not allowed")
+    vouch = "kith authority vouch narrowed --via one -a prod.authority"
+    expect("a new scope fails if that member's kithd is down",
+           f"{vouch} && {vouch} --name 'n*' -s /run/none", 3, "kithd at /run/none")
+    on("admin", "rm narrowed.*")
     expect("a failed login is reported", "kith --via nobody@one", 3, "connection to nobody@one")
     expect("seeds need no login", "KITH_VIA=nobody@one kith authority seeds", 0, "")
     expect("an address may have a scope", "FAULT='exit 255' kith --via root@fe80::1%lo", 3, "connection")

@@ -170,7 +170,7 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 	c->json = false; /* there need not be a kithd here */
 	got = kith_impact_open(c, authority, NULL, x);
 	c->json = is_json;
-	if (got == KITH_EXIT_UNREACHABLE || got == KITH_EXIT_FORBIDDEN) {
+	if (c->via == NULL && (got == KITH_EXIT_UNREACHABLE || got == KITH_EXIT_FORBIDDEN)) {
 		memset(&c->failure, 0, sizeof(c->failure));
 		kith_cli_say(c, "warning: no kithd is reachable to list the hosts that the new scope would expel");
 		kith_cli_say(c, "  If %s is outdated, this undoes a narrowing; add --via root@MEMBER to check.",
@@ -257,6 +257,10 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_fi
 	/* A repeated narrowing looks like an extension to the kithd that took the first one. */
 	if (got == KITH_EXIT_YES && *is_told && (is_narrowed || is_listed(x, id)))
 		got = kith_spread_check(c, &spread, "new scope");
+	if (got == KITH_EXIT_YES && !*is_told && is_narrowed)
+		fputs("kith: warning: the cluster keeps the former scope, and expels nobody yet\n"
+		      "      To change that, repeat the command with --via root@MEMBER.\n",
+		      c->err);
 	return got;
 }
 
