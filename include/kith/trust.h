@@ -163,6 +163,9 @@ struct kith_revoked {
 };
 KITH_API KITH_MUST_USE int kith_node_revocations(const struct kith_node *n, uint32_t *cursor,
 						 struct kith_revoked *r);
+/* Returns a digest of the node's revocations and delegations; 0 if it has none. No event reports a new
+ * one, so compare the digest after each input, and store kith_node_keep() soon when it differs. */
+KITH_API uint64_t kith_node_trust_digest(const struct kith_node *n);
 
 #ifdef __cplusplus
 }

@@ -190,6 +190,8 @@ KITH_MUST_USE int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struc
 void kith_keep_epoch(struct kith_daemon *d, uint32_t epoch, uint64_t token);
 /* The membership changed: it is saved within a second, or up to a minute after the last time. */
 void kith_keep_changed(struct kith_daemon *d);
+/* Saves the snapshot at once if the node has a new revocation or delegation. */
+void kith_keep_trust(struct kith_daemon *d);
 /* Passes a change of the readiness to the node and its snapshot, so that a crash does not undo it. */
 void kith_keep_ready(struct kith_daemon *d);
 /* The newer certificate of this host goes into the state directory and its identity file. */

@@ -47,6 +47,12 @@ void kith_keep_changed(struct kith_daemon *d)
 		set_kept_timer(d);
 }
 
+void kith_keep_trust(struct kith_daemon *d)
+{
+	if (kith_snapshot_follow_trust(&d->snapshot))
+		set_kept_timer(d);
+}
+
 void kith_keep_ready(struct kith_daemon *d)
 {
 	const struct kith_readiness *r = &d->directory.readiness;

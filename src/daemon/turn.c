@@ -66,6 +66,7 @@ static void drain_node(struct kith_daemon *d)
 			break;
 		}
 	}
+	kith_keep_trust(d);
 }
 
 /* Seeds of a former cluster may refuse a new first host, but that host is a seed itself. */

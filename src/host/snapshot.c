@@ -91,6 +91,18 @@ void kith_snapshot_changed(struct kith_snapshot *s)
 	s->due = kith_us_min(s->due, kith_us_max(s->saved + s->gap, kith_clock_now() + delay_us));
 }
 
+bool kith_snapshot_follow_trust(struct kith_snapshot *s)
+{
+	const kith_us gap_us = 100 * KITH_MS; /* a sync can bring thousands */
+	const uint64_t digest = kith_node_trust_digest(s->node);
+
+	if (digest == s->trust_digest)
+		return false;
+	s->trust_digest = digest;
+	s->due = kith_us_min(s->due, kith_us_max(s->saved + gap_us, kith_clock_now()));
+	return true;
+}
+
 /* No event of a stranger counts, so that none can cause writes. */
 bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e)
 {
@@ -157,6 +169,7 @@ uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 	s->is_lost |= restored.has_expired;
 	s->size = log.len;
 	s->live = restored.live;
+	s->trust_digest = kith_node_trust_digest(node);
 	s->saved = kith_clock_now() - idle_us;
 	s->due = kith_clock_now() + idle_us;
 	kith_kept_log_free(&log);

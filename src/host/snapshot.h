@@ -25,6 +25,7 @@ struct kith_snapshot {
 	struct kith_kept_batch batch; /* owned; the save in progress */
 	bool is_saving, is_whole;     /* a whole save replaces the file */
 	uint64_t ticket;	      /* of the last save */
+	uint64_t trust_digest;	      /* when it was last compared */
 };
 
 /* Initialises *s and loads the file into a node that has not started. Reports damage in r. Returns
@@ -34,6 +35,9 @@ uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 			       struct kith_report *r);
 /* Schedules a save: in a second, or up to a minute after the last one. */
 void kith_snapshot_changed(struct kith_snapshot *s);
+/* Schedules a save at once if the node has a new revocation or delegation, because the member that
+ * sent it may not return after a power cut. Returns true if it did. Call it after each input. */
+bool kith_snapshot_follow_trust(struct kith_snapshot *s);
 /* Returns whether an event changes what the snapshot holds. */
 bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e);
 /* Does about a millisecond of the save that is due. */

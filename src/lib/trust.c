@@ -237,6 +237,11 @@ int kith_node_revocations(const struct kith_node *n, uint32_t *cursor, struct ki
 	return 1;
 }
 
+uint64_t kith_node_trust_digest(const struct kith_node *n)
+{
+	return n->words->sum;
+}
+
 size_t kith_node_delegations(const struct kith_node *n, struct kith_bytes out[KITH_VOUCHINGS_MAX])
 {
 	return kith_trust_delegations(n, out);

@@ -285,9 +285,24 @@ def expelled_together():
     until(lambda: asked.sees(sibling))
     first.stop()
     narrow = ("authority", "vouch", "site", "--expel", *ROOT, "--name")
-    answer = first.ask(*narrow, "s1")
-    check("a narrowing without any kithd says that it told none", answer.get("told") is False, answer)
+    said = first.kith("-q", *narrow, "s1").stderr
+    check("a narrowing without any kithd says that it is not in effect", "former scope" in said, said)
     fails("the answer of an expelled member confirms nothing", asked.ask(*narrow, "x*"), "isolated")
+
+
+def power_cut_of_all():
+    """A delegation changes no member. The first rounds use up the saves that follow the start."""
+    clock, first = cluster()
+    peer = join(clock, first, "b", "admit", "b")
+    kept = Path("b/kept")
+    for number in range(4):
+        site = first.ask("authority", "vouch", f"site{number}", *ROOT)["id"]
+        until(lambda: kept.exists() and bytes.fromhex(site) in kept.read_bytes())
+    first.stop()
+    peer.stop()
+    peer.start()
+    listed = [a["id"] for a in peer.ask("authority", "list")["authorities"]]
+    check("a peer stores an authority's record without waiting for another change", site in listed, listed)
 
 
 def unheard_members():
@@ -368,4 +383,4 @@ def unconfirmed_leave():
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
     other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
     unready_member, silent_members, answering_members, unheard_members, lost_revocation_in_pool,
-    inherited_ticket, deferred_start, expelled_together)
+    inherited_ticket, deferred_start, expelled_together, power_cut_of_all)

@@ -200,6 +200,7 @@ static void they_are_listed(void **state)
 	struct office root, a, b;
 	struct person x;
 	uint32_t at = 0;
+	uint64_t digest;
 	struct fix f;
 	int i;
 
@@ -208,6 +209,7 @@ static void they_are_listed(void **state)
 	root_of(&f, &root);
 	office_init(&a, 1);
 	office_init(&b, 2);
+	assert_int_equal(kith_node_trust_digest(f.n), 0);
 	assert_int_equal(vouch(&f, &root, &a, "a-*"), 0);
 	assert_int_equal(vouch(&f, &a, &b, "*"), 0);
 	assert_non_null(admits(&f, &b, &x, 1, "a-1"));
@@ -220,7 +222,10 @@ static void they_are_listed(void **state)
 	assert_string_equal(listed[1].scope.name, "a-*");
 	assert_int_equal(listed[0].members, 1); /* the node itself */
 	assert_int_equal(listed[2].members, 1);
+	digest = kith_node_trust_digest(f.n);
+	assert_int_not_equal(digest, 0);
 	assert_int_equal(retire(&f, &root, &a, NULL), 0);
+	assert_int_not_equal(kith_node_trust_digest(f.n), digest);
 	at = 1;
 	assert_int_equal(kith_node_authorities(f.n, &at, &listed[1]), 1);
 	assert_int_equal(kith_node_authorities(f.n, &at, &listed[2]), 1);
