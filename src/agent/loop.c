@@ -266,7 +266,7 @@ static kith_us tick(struct kith_agent *a)
 		kith_saver_epoch(a->saver, a->epoch, a->epoch_token);
 	}
 	kith_rotation_store_turn(&a->rotation, a->join_path);
-	(void)kith_snapshot_follow_trust(&a->snapshot);
+	kith_snapshot_follow_trust(&a->snapshot);
 	if (a->snapshot.due <= now)
 		kith_snapshot_step(&a->snapshot);
 	at = kith_agent_transport_tick(a); /* it can give the node input */

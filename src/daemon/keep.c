@@ -49,7 +49,10 @@ void kith_keep_changed(struct kith_daemon *d)
 
 void kith_keep_trust(struct kith_daemon *d)
 {
-	if (kith_snapshot_follow_trust(&d->snapshot))
+	const kith_us due = d->snapshot.due;
+
+	kith_snapshot_follow_trust(&d->snapshot);
+	if (d->snapshot.due != due)
 		set_kept_timer(d);
 }
 

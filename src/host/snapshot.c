@@ -79,7 +79,7 @@ void kith_snapshot_step(struct kith_snapshot *s)
 {
 	const kith_us now = kith_clock_now();
 
-	if (!s->is_saving)
+	if (!s->is_saving && now - s->saved >= s->gap / 2) /* an urgent save leaves the gap alone */
 		s->gap = now - s->saved >= idle_us ? delay_us : kith_us_min(2 * s->gap, gap_max_us);
 	s->due = now;
 	if (save_some(s, SLICE_ENTRIES))
@@ -91,16 +91,15 @@ void kith_snapshot_changed(struct kith_snapshot *s)
 	s->due = kith_us_min(s->due, kith_us_max(s->saved + s->gap, kith_clock_now() + delay_us));
 }
 
-bool kith_snapshot_follow_trust(struct kith_snapshot *s)
+void kith_snapshot_follow_trust(struct kith_snapshot *s)
 {
 	const kith_us gap_us = 100 * KITH_MS; /* a sync can bring thousands */
 	const uint64_t digest = kith_node_trust_digest(s->node);
 
-	if (digest == s->trust_digest)
-		return false;
+	if (s->is_saving || digest == s->trust_digest) /* that save may have passed the record */
+		return;
 	s->trust_digest = digest;
 	s->due = kith_us_min(s->due, kith_us_max(s->saved + gap_us, kith_clock_now()));
-	return true;
 }
 
 /* No event of a stranger counts, so that none can cause writes. */

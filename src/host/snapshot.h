@@ -36,8 +36,8 @@ uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 /* Schedules a save: in a second, or up to a minute after the last one. */
 void kith_snapshot_changed(struct kith_snapshot *s);
 /* Schedules a save at once if the node has a new revocation or delegation, because the member that
- * sent it may not return after a power cut. Returns true if it did. Call it after each input. */
-bool kith_snapshot_follow_trust(struct kith_snapshot *s);
+ * sent it may not return after a power cut. Call it after each input. */
+void kith_snapshot_follow_trust(struct kith_snapshot *s);
 /* Returns whether an event changes what the snapshot holds. */
 bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e);
 /* Does about a millisecond of the save that is due. */
