@@ -210,7 +210,10 @@ def via():
     vouch = "kith authority vouch narrowed --via one -a prod.authority"
     expect("a new scope fails if that member's kithd is down",
            f"{vouch} && {vouch} --name 'n*' -s /run/none", 3, "kithd at /run/none")
-    on("admin", "rm narrowed.*")
+    on("admin", "rm narrowed.*; kith init foreign --no-member --seed 127.0.0.1")
+    vouch = "kith authority vouch narrowed --via one -a foreign.authority"
+    expect("or belongs to another cluster", f"{vouch} && {vouch} --name 'n*'", 6, "trusted authority")
+    on("admin", "rm narrowed.* foreign.*")
     expect("a failed login is reported", "kith --via nobody@one", 3, "connection to nobody@one")
     expect("seeds need no login", "KITH_VIA=nobody@one kith authority seeds", 0, "")
     expect("an address may have a scope", "FAULT='exit 255' kith --via root@fe80::1%lo", 3, "connection")

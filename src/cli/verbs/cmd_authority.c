@@ -251,7 +251,7 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_fi
 	if (x != NULL && x->known.is_complete && x->count > 0)
 		got = kith_spread_begin(c, x, id, &spread);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_is_pool_file(f) || is_listed(x, id)
+		got = kith_vouch_is_pool_file(f) || is_listed(x, id) || (is_narrowed && c->via != NULL)
 			      ? kith_vouch_tell(c, last_of(f))
 			      : kith_vouch_try_to_tell(c, last_of(f), is_told);
 	/* A repeated narrowing looks like an extension to the kithd that took the first one. */
