@@ -29,7 +29,8 @@ static void write_file(void *file)
 
 	kith_state_path(&f->daemon->state, f->kind->name, path);
 	f->is_on_disk = kith_kept_write(path, f->kind->first_line, &f->batch, &r) == KITH_FILE_OK;
-	snprintf(f->error, sizeof(f->error), "%s", kith_report_text(&r));
+	snprintf(f->error, sizeof(f->error), "%.*s", (int)strcspn(kith_report_text(&r), "\n"),
+		 kith_report_text(&r));
 	kith_kept_batch_free(&f->batch);
 	kith_report_clear(&r);
 }
