@@ -180,16 +180,6 @@ check "DNS answers there with the local zone" on db-1 '
 	kith register web --port 80; kith wait "service web>=5"; kith dns web.service A >answer
 	grep 192.0.2.11 answer; test "$(grep -c 192.0.2 answer)" = 1'
 
-watch_lookups db-1 192.0.2.11
-check "a reissue restarts kithd" on admin '
-	kith admit db-1 --ssh db-1 --zone b --no-events --reissue 2>log; grep "kithd restarted" log'
-touch "$work/db-1/root/done"
-if wait "$(cat "$work/db-1.watcher")"; then
-	ok "and no local lookup fails meanwhile"
-else
-	not_ok "and no local lookup fails meanwhile"
-fi
-
 # ---- the first host is lost
 
 ip_in web-1 'link set eth0 down'
@@ -258,6 +248,8 @@ for here in $old; do
 	upgraded=$((upgraded + 1))
 	check "kith members shows $upgraded upgraded" on old-3 "kith wait 'members==$upgraded where version=$version'"
 done
+check "a reissue restarts kithd under the lookups" on old-1 'for flag in --no-events ""; do
+	kith admit old-2 --ssh 192.0.2.32 --reissue $flag 2>log; grep "kithd restarted" log; done'
 for host in $old; do
 	touch "$work/$host/root/done"
 	if wait "$(cat "$work/$host.watcher")"; then
