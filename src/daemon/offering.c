@@ -238,6 +238,13 @@ static bool may_be_upgrade(const struct kith_daemon *d)
 	return exists(d, KITH_STATE_KEPT) && !exists(d, KITH_STATE_HAS_SERVICES);
 }
 
+/* A sync can miss an owner's deletions if it has no live service, because the digests omit them. A file
+ * with a count also has the sessions, so no client can return to an earlier service. */
+static bool offers_nothing(const struct kith_daemon *d)
+{
+	return d->offering.file.has_count && kith_offers_at(d->offering.offers, 0) == NULL;
+}
+
 const char kith_offering_loss[] =
 	"the file of services was damaged or missing: "
 	"drains, registrations and persistent tags may be lost";
@@ -315,7 +322,8 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 	d->offering.saved = d->offering.asked = kith_offers_revision(d->offering.offers);
 	if (result != KITH_FILE_OK || is_unfinished || !d->offering.file.has_count)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
-	if (result == KITH_FILE_ABSENT ? !may_be_upgrade(d) : result != KITH_FILE_OK || is_unfinished)
+	if (result == KITH_FILE_ABSENT ? !may_be_upgrade(d)
+				       : result != KITH_FILE_OK || is_unfinished || offers_nothing(d))
 		kith_node_service_retract_all(d->host.node, kith_clock_now());
 	return 0;
 }

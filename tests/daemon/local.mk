@@ -70,7 +70,8 @@ ci_scripts += \
 	%D%/registration.py \
 	%D%/resolving.py \
 	%D%/serf.sh \
-	%D%/serf2kith.sh
+	%D%/serf2kith.sh \
+	%D%/withdrawn.sh
 
 # These start hundreds of processes, and a start takes ten times as long under sanitizers.
 slow_scripts += \

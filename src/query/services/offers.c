@@ -297,7 +297,7 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	o->edits++;
 	o->revision++;
 	kith_offers_report_ignored(o, wanted);
-	if (is_new) {
+	if (is_new && !kith_withdrawals_has(o, wanted->id)) { /* else its stored withdrawal must go */
 		o->added_revision = o->revision;
 		memcpy(o->added_id, wanted->id, sizeof(o->added_id));
 	}
@@ -313,6 +313,7 @@ int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place)
 		return rc;
 	o->revision++;
 	o->edits++;
+	kith_withdrawals_add(o, o->all[place]->id, now);
 	unlink_at(o, place);
 	return 0;
 }

@@ -151,18 +151,24 @@ static void write_queued(const struct kith_offers *o, const struct kith_definiti
 	kith_write_end(w);
 }
 
-/* Place 0 is the host, place i + 1 is offer i, and the queue follows. */
+/* Place 0 is the host, place i + 1 is offer i, and the queue and the withdrawals follow. */
 int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf)
 {
+	const uint32_t first_withdrawal = o->count + o->queue_count + 1;
 	struct kith_writer w;
 
 	if (*at == 0 && !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
 		(*at)++;
-	while (*at > o->count && *at <= o->count + o->queue_count &&
+	while (*at > o->count && *at < first_withdrawal &&
 	       !is_stored_session(o, o->queue[*at - o->count - 1]))
 		(*at)++;
-	if (*at > o->count + o->queue_count)
-		return 0;
+	if (*at >= first_withdrawal) {
+		uint32_t place = *at - first_withdrawal;
+		const int got = kith_withdrawals_entry(o, &place, buf);
+
+		*at = first_withdrawal + place;
+		return got;
+	}
 	kith_buf_cut(buf, 0);
 	kith_write_init(&w, &kith_form_msgpack, buf);
 	if (*at > o->count)
@@ -362,9 +368,9 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value ent
 		rc = restore_host(o, now, map);
 	else
 		rc = restore_added_checks(o, now, about, map);
-	/* It was removed from the configuration, or is refused now. Peers still list it. */
+	/* It was withdrawn, removed from the configuration, or is refused now. Peers may still list it. */
 	if (about[0] != '\0' && kith_offers_get(o, about) == NULL)
-		(void)!kith_node_service_retract(o->node, now, about);
+		kith_withdrawals_restore(o, now, about, map);
 	if (rc != 0)
 		return rc == SUPERSEDED ? 0 : rc;
 	restore_found(o, now, about, map);

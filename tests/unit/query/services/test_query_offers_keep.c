@@ -4,6 +4,8 @@
 #include "query/services/offers_in.h"
 #include "query/services/offers_queue.h"
 
+#include <stdio.h>
+
 static void heartbeats_are_stored_once_a_minute(void **state)
 {
 	const struct kith_definition a = checked("a", "x");
@@ -416,6 +418,80 @@ static void time_without_room_does_not_deregister(void **state)
 	assert_null(kith_offers_find(offers, "a"));
 }
 
+static void withdraw(const char *id, kith_us at)
+{
+	const struct kith_definition d = definition(id, 80);
+
+	assert_int_equal(kith_offers_put(offers, at, &d, KITH_OFFER_REGISTERED, NULL), 0);
+	assert_int_equal(kith_offers_drop(offers, at, id), 0);
+	node->put_count = node->dropped_count = 0;
+}
+
+/* Returns the number of ids that a process retracts if it starts at this time. */
+static uint32_t retracted_by_a_start(int64_t unix_s)
+{
+	char about[KITH_SERVICE_ID_MAX + 1];
+
+	keep();
+	restart();
+	set_clocks(now, unix_s);
+	node->dropped_count = 0;
+	for (uint32_t i = 0; i < entry_count; i++)
+		assert_int_equal(restore(i, about), 0);
+	return node->dropped_count;
+}
+
+static void each_start_repeats_a_withdrawal_for_an_hour(void **state)
+{
+	(void)state;
+	withdraw("a", now);
+	assert_int_equal(retracted_by_a_start(1000000 + 10), 1);
+	assert_string_equal(node->dropped[0], "a");
+	assert_null(kith_offers_find(offers, "a"));
+	assert_int_equal(retracted_by_a_start(1000000 + 3599), 1);
+	assert_int_equal(retracted_by_a_start(1000000 + 3600), 0);
+	keep();
+	assert_int_equal(entry_count, 0);
+}
+
+static void a_clock_that_went_back_keeps_a_withdrawal_for_an_hour(void **state)
+{
+	(void)state;
+	withdraw("a", now);
+	assert_int_equal(retracted_by_a_start(500), 1);
+	assert_int_equal(retracted_by_a_start(500 + 3600), 0);
+}
+
+static void a_new_registration_ends_a_withdrawal(void **state)
+{
+	const struct kith_definition a = definition("a", 80);
+	struct kith_buf buf;
+
+	(void)state;
+	withdraw("a", now);
+	assert_int_equal(kith_offers_put(offers, now, &a, KITH_OFFER_REGISTERED, NULL), 0);
+	kith_buf_init(&buf, &kith_alloc_libc, 4096);
+	assert_false(kith_offers_added_entry(offers, kith_offers_revision(offers) - 1, &buf));
+	kith_buf_fini(&buf);
+	assert_int_equal(retracted_by_a_start(1000000), 0);
+	assert_non_null(kith_offers_find(offers, "a"));
+}
+
+static void the_latest_withdrawals_are_kept(void **state)
+{
+	char id[16];
+
+	(void)state;
+	for (int i = 0; i < 2 * KITH_WITHDRAWALS_MAX; i++) {
+		snprintf(id, sizeof(id), "s%d", i);
+		withdraw(id, now + i);
+	}
+	for (int i = 0; i < 2 * KITH_WITHDRAWALS_MAX; i++) {
+		snprintf(id, sizeof(id), "s%d", i);
+		assert_int_equal(kith_withdrawals_has(offers, id), i >= KITH_WITHDRAWALS_MAX);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -437,6 +513,10 @@ int main(void)
 		TEST(a_lasting_session_is_stored_again),
 		TEST(a_session_that_ends_during_a_stop_stays_ended),
 		TEST(older_releases_skip_a_session),
+		TEST(each_start_repeats_a_withdrawal_for_an_hour),
+		TEST(a_clock_that_went_back_keeps_a_withdrawal_for_an_hour),
+		TEST(a_new_registration_ends_a_withdrawal),
+		TEST(the_latest_withdrawals_are_kept),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

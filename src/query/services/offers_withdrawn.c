@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A deletion ends with the process that signed it. A member that has missed the deletion would list
+ * the service for 30 s once it learns of the restart, so the next process signs the latest
+ * deletions again.
+ */
+#include "base/time.h"
+#include "query/services/offers_in.h"
+
+#include <string.h>
+
+/* Members keep a deletion for this long, too. */
+#define LIFE (3600 * KITH_SECOND)
+
+/* Returns the id's place, or the count if it has none. */
+static uint32_t place_of(const struct kith_withdrawals *all, const char *id)
+{
+	uint32_t place = 0;
+
+	while (place < all->count && strcmp(all->table[place].id, id) != 0)
+		place++;
+	return place;
+}
+
+bool kith_withdrawals_has(const struct kith_offers *o, const char *id)
+{
+	return place_of(&o->withdrawals, id) < o->withdrawals.count;
+}
+
+void kith_withdrawals_add(struct kith_offers *o, const char *id, kith_us at)
+{
+	struct kith_withdrawals *all = &o->withdrawals;
+	uint32_t place = place_of(all, id);
+
+	if (place == KITH_WITHDRAWALS_MAX) {
+		place = 0;
+		for (uint32_t i = 1; i < all->count; i++)
+			if (all->table[i].at < all->table[place].at)
+				place = i;
+	} else if (place == all->count) {
+		all->count++;
+	}
+	memcpy(all->table[place].id, id, strlen(id) + 1);
+	all->table[place].at = at;
+}
+
+/* Older releases retract the id too, because they do so for each entry of a service that they lack.
+ */
+int kith_withdrawals_entry(const struct kith_offers *o, uint32_t *place, struct kith_buf *buf)
+{
+	while (*place < o->withdrawals.count) {
+		const struct kith_withdrawal *one = &o->withdrawals.table[(*place)++];
+		const kith_us age_us = o->machine.uptime_us - one->at;
+		struct kith_writer w;
+
+		if (age_us >= LIFE || kith_offers_get(o, one->id) != NULL)
+			continue;
+		kith_buf_cut(buf, 0);
+		kith_write_init(&w, &kith_form_msgpack, buf);
+		kith_write_map(&w);
+		kith_write_key_text(&w, "id", one->id);
+		kith_write_key_u64(&w, "withdrawn_unix_ms",
+				   (uint64_t)(o->machine.unix_ms - age_us / KITH_MS));
+		kith_write_end(&w);
+		return kith_write_done(&w) ? 1 : KITH_ENOMEM;
+	}
+	return 0;
+}
+
+void kith_withdrawals_restore(struct kith_offers *o, kith_us now, const char *id,
+			      struct kith_value entry)
+{
+	const uint64_t unix_ms = (uint64_t)o->machine.unix_ms;
+	uint64_t then_ms;
+	kith_us age_us = 0;
+
+	if (kith_value_u64(kith_value_get(entry, "withdrawn_unix_ms"), &then_ms) &&
+	    then_ms < unix_ms)
+		age_us = unix_ms - then_ms < LIFE / KITH_MS ? (kith_us)(unix_ms - then_ms) * KITH_MS
+							    : LIFE;
+	kith_withdrawals_add(o, id, now - age_us);
+	if (age_us < LIFE)
+		(void)!kith_node_service_retract(o->node, now, id);
+}
