@@ -317,6 +317,7 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 		result = KITH_FILE_BAD;
 	}
 	kith_kept_log_free(&log);
+	kith_offers_repeat_withdrawals(d->offering.offers, kith_clock_now());
 	record_loss(d, path, result);
 	/* A damaged file is as good as what was read of it only when it is written anew. */
 	d->offering.saved = d->offering.asked = kith_offers_revision(d->offering.offers);

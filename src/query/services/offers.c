@@ -297,7 +297,7 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	o->edits++;
 	o->revision++;
 	kith_offers_report_ignored(o, wanted);
-	if (is_new && !kith_withdrawals_has(o, wanted->id)) { /* else its stored withdrawal must go */
+	if (is_new) {
 		o->added_revision = o->revision;
 		memcpy(o->added_id, wanted->id, sizeof(o->added_id));
 	}

@@ -109,11 +109,10 @@ bool kith_offers_follow_self(struct kith_offers *o);
 /* offers_withdrawn.c */
 /* Remembers that the service was withdrawn at this time. A full table forgets its oldest id. */
 void kith_withdrawals_add(struct kith_offers *o, const char *id, kith_us at);
-bool kith_withdrawals_has(const struct kith_offers *o, const char *id);
 /* Works like kith_offers_entry(), for the withdrawals alone. */
 KITH_MUST_USE int kith_withdrawals_entry(const struct kith_offers *o, uint32_t *place,
 					 struct kith_buf *buf);
-/* Retracts the id of a stored entry that is not offered, unless it was withdrawn long ago. */
+/* Takes a stored entry whose service is not offered. Retracts the id unless an earlier process did. */
 void kith_withdrawals_restore(struct kith_offers *o, kith_us now, const char *id, struct kith_value entry);
 
 /* offers_withheld.c */

@@ -12,6 +12,9 @@
 /* Members keep a deletion for this long, too. */
 #define LIFE (3600 * KITH_SECOND)
 
+/* A node signs this many records at once. Deletions go first, so more would delay live services. */
+enum { BURST = 512 };
+
 /* Returns the id's place, or the count if it has none. */
 static uint32_t place_of(const struct kith_withdrawals *all, const char *id)
 {
@@ -20,11 +23,6 @@ static uint32_t place_of(const struct kith_withdrawals *all, const char *id)
 	while (place < all->count && strcmp(all->table[place].id, id) != 0)
 		place++;
 	return place;
-}
-
-bool kith_withdrawals_has(const struct kith_offers *o, const char *id)
-{
-	return place_of(&o->withdrawals, id) < o->withdrawals.count;
 }
 
 void kith_withdrawals_add(struct kith_offers *o, const char *id, kith_us at)
@@ -72,13 +70,27 @@ void kith_withdrawals_restore(struct kith_offers *o, kith_us now, const char *id
 {
 	const uint64_t unix_ms = (uint64_t)o->machine.unix_ms;
 	uint64_t then_ms;
-	kith_us age_us = 0;
 
-	if (kith_value_u64(kith_value_get(entry, "withdrawn_unix_ms"), &then_ms) &&
-	    then_ms < unix_ms)
-		age_us = unix_ms - then_ms < LIFE / KITH_MS ? (kith_us)(unix_ms - then_ms) * KITH_MS
-							    : LIFE;
-	kith_withdrawals_add(o, id, now - age_us);
-	if (age_us < LIFE)
+	if (!kith_value_u64(kith_value_get(entry, "withdrawn_unix_ms"), &then_ms)) {
+		kith_withdrawals_add(o, id, now);
+		(void)!kith_node_service_retract(o->node, now, id); /* no member knows of it yet */
+	} else if (then_ms >= unix_ms) {
+		kith_withdrawals_add(o, id, now);
+	} else if (unix_ms - then_ms < LIFE / KITH_MS) {
+		kith_withdrawals_add(o, id, now - (kith_us)(unix_ms - then_ms) * KITH_MS);
+	}
+}
+
+void kith_offers_repeat_withdrawals(struct kith_offers *o, kith_us now)
+{
+	uint32_t records = o->count;
+
+	for (uint32_t i = 0; i < o->withdrawals.count && records < BURST; i++) {
+		const char *id = o->withdrawals.table[i].id;
+
+		if (kith_offers_get(o, id) != NULL)
+			continue;
 		(void)!kith_node_service_retract(o->node, now, id);
+		records++;
+	}
 }

@@ -438,6 +438,7 @@ static uint32_t retracted_by_a_start(int64_t unix_s)
 	node->dropped_count = 0;
 	for (uint32_t i = 0; i < entry_count; i++)
 		assert_int_equal(restore(i, about), 0);
+	kith_offers_repeat_withdrawals(offers, now);
 	return node->dropped_count;
 }
 
@@ -462,17 +463,24 @@ static void a_clock_that_went_back_keeps_a_withdrawal_for_an_hour(void **state)
 	assert_int_equal(retracted_by_a_start(500 + 3600), 0);
 }
 
+/* The file has both entries, because a registration is appended: that can succeed on a full disk.
+ */
 static void a_new_registration_ends_a_withdrawal(void **state)
 {
 	const struct kith_definition a = definition("a", 80);
-	struct kith_buf buf;
+	char about[KITH_SERVICE_ID_MAX + 1];
 
 	(void)state;
 	withdraw("a", now);
+	keep();
 	assert_int_equal(kith_offers_put(offers, now, &a, KITH_OFFER_REGISTERED, NULL), 0);
-	kith_buf_init(&buf, &kith_alloc_libc, 4096);
-	assert_false(kith_offers_added_entry(offers, kith_offers_revision(offers) - 1, &buf));
-	kith_buf_fini(&buf);
+	kith_buf_init(&entries[1], &kith_alloc_libc, 4096);
+	assert_true(kith_offers_added_entry(offers, kith_offers_revision(offers) - 1, &entries[1]));
+	restart();
+	assert_int_equal(restore(0, about), 0);
+	assert_int_equal(restore(1, about), 0);
+	kith_offers_repeat_withdrawals(offers, now);
+	assert_int_equal(node->dropped_count, 0);
 	assert_int_equal(retracted_by_a_start(1000000), 0);
 	assert_non_null(kith_offers_find(offers, "a"));
 }
@@ -486,10 +494,28 @@ static void the_latest_withdrawals_are_kept(void **state)
 		snprintf(id, sizeof(id), "s%d", i);
 		withdraw(id, now + i);
 	}
-	for (int i = 0; i < 2 * KITH_WITHDRAWALS_MAX; i++) {
+	assert_int_equal(offers->withdrawals.count, KITH_WITHDRAWALS_MAX);
+	for (int i = 0; i < KITH_WITHDRAWALS_MAX; i++)
+		assert_true(offers->withdrawals.table[i].at >= now + KITH_WITHDRAWALS_MAX);
+}
+
+static void withdrawals_delay_no_live_service(void **state)
+{
+	char id[16];
+
+	(void)state;
+	withdraw("a", now);
+	withdraw("b", now);
+	for (int i = 0; i < 511; i++) {
+		struct kith_definition d;
+
 		snprintf(id, sizeof(id), "s%d", i);
-		assert_int_equal(kith_withdrawals_has(offers, id), i >= KITH_WITHDRAWALS_MAX);
+		d = definition(id, 80);
+		node->put_count = 0;
+		assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_REGISTERED, NULL), 0);
 	}
+	kith_offers_repeat_withdrawals(offers, now);
+	assert_int_equal(node->dropped_count, 1);
 }
 
 int main(void)
@@ -517,6 +543,7 @@ int main(void)
 		TEST(a_clock_that_went_back_keeps_a_withdrawal_for_an_hour),
 		TEST(a_new_registration_ends_a_withdrawal),
 		TEST(the_latest_withdrawals_are_kept),
+		TEST(withdrawals_delay_no_live_service),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
