@@ -153,9 +153,9 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 {
 	struct kith_wr w;
 
-	n->kept->marked_answer_at = n->probes->answered_on_port;
+	n->kept->marked_answer_at = n->probes->answered;
 	write_head(n, &w, MARK, &n->own->secrets->identity.mid, KITH_STATUS_ALIVE, 0,
-		   n->kept->marked_answer_at);
+		   n->probes->answered_on_port);
 	for (uint32_t i = 0; i < n->lost->count; i++) {
 		const struct kith_lost_addr *lost = &n->lost->table[i];
 
@@ -180,13 +180,14 @@ static struct kith_service_entry *unkept_offer(const struct kith_node *n, const 
 	return NULL;
 }
 
+/* Only a mark can tell that the last answer came from another port, so every answer calls for one. */
 static bool is_mark_due(const struct kith_node *n)
 {
-	const kith_us answered_at = n->probes->answered_on_port;
+	const struct kith_probes *ps = n->probes;
 
 	return n->kept->marked != kith_now_unix_s(n) || n->lost->is_changed ||
 	       n->kept->is_marked_out != is_self_out(n) ||
-	       (answered_at != KITH_NEVER && answered_at != n->kept->marked_answer_at);
+	       (ps->answered_on_port != KITH_NEVER && ps->answered != n->kept->marked_answer_at);
 }
 
 int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)

@@ -39,7 +39,7 @@ struct kith_kept {
 	uint32_t at;     /* of the walk: slots, tombs, words */
 	uint32_t marked; /* unix seconds of the last entry handed out */
 	uint32_t newest; /* `written` of the newest entry restored; 0: none */
-	kith_us marked_answer_at; /* the `since` of the last mark handed out */
+	kith_us marked_answer_at; /* the `answered` of the last mark handed out */
 	bool is_marked_out; /* the last entry says that this node is expelled or expired */
 	bool has_mark;   /* a mark was restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */

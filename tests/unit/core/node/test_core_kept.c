@@ -501,12 +501,34 @@ static void the_last_answer_on_the_own_port_outlasts_a_restart(void **state)
 	fix_end(&f);
 }
 
+/* The first save after the port has closed cannot know that yet, and each later one has a member. */
+static void a_port_that_closes_after_a_mark_stays_closed(void **state)
+{
+	struct fix f;
+	struct person p;
+
+	(void)state;
+	fix_setup(&f);
+	f.n->probes->answered = f.n->probes->answered_on_port = f.now;
+	(void)keep(&f);
+	f.now += 30 * KITH_SECOND;
+	kith_node_clock(f.n, f.now, unix_ms(&f), true);
+	person_joins(&f, &p, 1);
+	f.n->probes->answered = f.now;
+	(void)keep(&f);
+	dies_and_starts(&f, 10 * KITH_SECOND);
+	(void)give_all(&f);
+	assert_int_equal(kith_node_answered_on_port(f.n), f.now - 40 * KITH_SECOND);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(what_was_known_is_known_again, empty_disk),
 		cmocka_unit_test_setup(the_last_answer_on_the_own_port_outlasts_a_restart,
 				       empty_disk),
+		cmocka_unit_test_setup(a_port_that_closes_after_a_mark_stays_closed, empty_disk),
 		cmocka_unit_test_setup(a_suspect_is_asked_anew, empty_disk),
 		cmocka_unit_test_setup(who_is_restored_is_asked_at_once, empty_disk),
 		cmocka_unit_test_setup(a_choice_of_hints_is_asked, empty_disk),
