@@ -238,11 +238,13 @@ static bool may_be_upgrade(const struct kith_daemon *d)
 	return exists(d, KITH_STATE_KEPT) && !exists(d, KITH_STATE_HAS_SERVICES);
 }
 
-/* A sync can miss an owner's deletions if it has no live service, because the digests omit them. A file
- * with a count also has the sessions, so no client can return to an earlier service. */
+/* A sync can miss an owner's deletions if it has no live service, because the digests omit them. The mark
+ * shows that the last process stored its sessions, so no client can return to an earlier service. */
 static bool offers_nothing(const struct kith_daemon *d)
 {
-	return d->offering.file.has_count && kith_offers_at(d->offering.offers, 0) == NULL;
+	const struct kith_services_file *f = &d->offering.file;
+
+	return f->has_count && f->marked_epoch == f->epoch && kith_offers_at(d->offering.offers, 0) == NULL;
 }
 
 const char kith_offering_loss[] =
