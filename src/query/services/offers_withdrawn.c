@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "query/services/offers_in.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Members keep a deletion for this long, too. */
@@ -14,6 +15,18 @@
 
 /* A node signs this many records at once. Deletions go first, so more would delay live services. */
 enum { BURST = 512 };
+
+static int compare_id(const void *id, const void *offer)
+{
+	return strcmp(id, (*(struct kith_definition *const *)offer)->id);
+}
+
+/* offers.c calls this file, so this file does not call it back. */
+static bool is_offered(const struct kith_offers *o, const char *id)
+{
+	return o->count > 0 &&
+	       bsearch(id, o->all, o->count, sizeof(struct kith_definition *), compare_id) != NULL;
+}
 
 /* Returns the id's place, or the count if it has none. */
 static uint32_t place_of(const struct kith_withdrawals *all, const char *id)
@@ -51,7 +64,7 @@ int kith_withdrawals_entry(const struct kith_offers *o, uint32_t *place, struct 
 		const kith_us age_us = o->machine.uptime_us - one->at;
 		struct kith_writer w;
 
-		if (age_us >= LIFE || kith_offers_get(o, one->id) != NULL)
+		if (age_us >= LIFE || is_offered(o, one->id))
 			continue;
 		kith_buf_cut(buf, 0);
 		kith_write_init(&w, &kith_form_msgpack, buf);
@@ -88,7 +101,7 @@ void kith_offers_repeat_withdrawals(struct kith_offers *o, kith_us now)
 	for (uint32_t i = 0; i < o->withdrawals.count && records < BURST; i++) {
 		const char *id = o->withdrawals.table[i].id;
 
-		if (kith_offers_get(o, id) != NULL)
+		if (is_offered(o, id))
 			continue;
 		(void)!kith_node_service_retract(o->node, now, id);
 		records++;
