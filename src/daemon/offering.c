@@ -238,7 +238,7 @@ static bool may_be_upgrade(const struct kith_daemon *d)
 	return exists(d, KITH_STATE_KEPT) && !exists(d, KITH_STATE_HAS_SERVICES);
 }
 
-/* A sync can miss an owner's deletions if it has no live service, because the digests omit them. The mark
+/* Digests omit deletions, so a sync can miss those of an owner without live services. The mark
  * shows that the last process stored its sessions, so no client can return to an earlier service. */
 static bool offers_nothing(const struct kith_daemon *d)
 {

@@ -180,7 +180,7 @@ static struct kith_service_entry *unkept_offer(const struct kith_node *n, const 
 	return NULL;
 }
 
-/* Only a mark can tell that the last answer came from another port, so every answer calls for one. */
+/* Other entries lack the time of the last answer on this port, so a save after any answer needs a mark. */
 static bool is_mark_due(const struct kith_node *n)
 {
 	const struct kith_probes *ps = n->probes;

@@ -34,7 +34,7 @@ struct kith_own_memo {
 	bool is_own;
 };
 
-/* Each costs a signed record at a restart. */
+/* Each withdrawal costs a signed record at a restart. */
 enum { KITH_WITHDRAWALS_MAX = 64 };
 
 struct kith_withdrawal {

@@ -55,8 +55,7 @@ void kith_withdrawals_add(struct kith_offers *o, const char *id, kith_us at)
 	all->table[place].at = at;
 }
 
-/* Older releases retract the id too, because they do so for each entry of a service that they lack.
- */
+/* Older releases read this entry as a service that is no longer configured. */
 int kith_withdrawals_entry(const struct kith_offers *o, uint32_t *place, struct kith_buf *buf)
 {
 	while (*place < o->withdrawals.count) {
@@ -86,7 +85,8 @@ void kith_withdrawals_restore(struct kith_offers *o, kith_us now, const char *id
 
 	if (!kith_value_u64(kith_value_get(entry, "withdrawn_unix_ms"), &then_ms)) {
 		kith_withdrawals_add(o, id, now);
-		(void)!kith_node_service_retract(o->node, now, id); /* no member knows of it yet */
+		(void)!kith_node_service_retract(o->node, now,
+						 id); /* members have no deletion yet */
 	} else if (then_ms >= unix_ms) {
 		kith_withdrawals_add(o, id, now);
 	} else if (unix_ms - then_ms < LIFE / KITH_MS) {
