@@ -6,7 +6,7 @@
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}"
 
-cluster owner absent
+cluster owner absent control
 printf '[service.configured]\nport = 80\n' >"$tmp/first.conf"
 start owner -c "$tmp/first.conf"
 start absent -o "cluster.seed=$(addr owner)"
@@ -51,5 +51,24 @@ stop owner
 start owner
 start absent -o "cluster.seed=$(addr owner)"
 check "it drops the services of an owner that has none left" ask absent wait 'service kept==0' --for 10s
+
+# Release 1.0.0 stores no sessions. It raises the epoch, and leaves the file of services and its mark alone.
+stop owner
+mkdir "$tmp/before"
+cp "$tmp/owner/services" "$tmp/owner/has-services" "$tmp/before"
+for name in owner control; do
+	start $name -o "cluster.seed=$(addr absent)"
+	ask $name -q register "on-$name" --port 85
+	check "the member lists a service of $name" ask absent wait "service on-$name>=1" --for 20s
+	stop $name
+done
+cp "$tmp/before/services" "$tmp/before/has-services" "$tmp/owner"
+start owner -o "cluster.seed=$(addr absent)"
+check "the member learns of the upgrade" until_true lists absent "$(addr owner)"
+# The control retracts everything, and later than the owner would have.
+rm "$tmp/control/services"
+start control -o "cluster.seed=$(addr absent)"
+check "it drops the service of a lost file" ask absent wait 'service on-control==0' --for 10s
+check "but keeps one that an older release has not stored" lists_port on-owner 85
 
 done_testing

@@ -263,7 +263,7 @@ int kith_node_service_drop(struct kith_node *n, kith_us now, const char *id)
 	(void)now;
 	if (n->drop_rc != 0)
 		return n->drop_rc;
-	KITH_ASSERT(n->dropped_count < FAKE_PUTS && strlen(id) <= KITH_SERVICE_ID_MAX);
+	KITH_ASSERT(n->dropped_count < FAKE_DROPS && strlen(id) <= KITH_SERVICE_ID_MAX);
 	memcpy(n->dropped[n->dropped_count++], id, strlen(id) + 1);
 	return 0;
 }

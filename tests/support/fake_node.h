@@ -10,7 +10,7 @@
 #include <kith/kith.h>
 
 enum { FAKE_MEMBERS_MANY = 4096, FAKE_WHYS = 8, FAKE_SEEDS = 8, FAKE_JOINS = 16, FAKE_PINGS = 8,
-       FAKE_SERVICES = 64, FAKE_PUTS = 16, FAKE_RELIED = 16 };
+       FAKE_SERVICES = 64, FAKE_PUTS = 16, FAKE_DROPS = 128, FAKE_RELIED = 16 };
 
 struct kith_node {
 	struct kith_member *members;            /* owned; `room` of them */
@@ -44,7 +44,7 @@ struct kith_node {
 	const char *put_rc_id;                       /* put_rc is of this id; NULL: of any */
 	bool put_rc_noted;                           /* and of what has a note alone */
 	struct kith_service_def puts[FAKE_PUTS];     /* as given; what they point to is the caller's */
-	char dropped[FAKE_PUTS][KITH_SERVICE_ID_MAX + 1];
+	char dropped[FAKE_DROPS][KITH_SERVICE_ID_MAX + 1];
 	bool is_relied_on[FAKE_RELIED];              /* of the first members */
 	uint32_t put_count, dropped_count;
 };

@@ -65,7 +65,7 @@ static inline struct kith_definition definition(const char *id, uint16_t port)
 	return d;
 }
 
-static struct kith_buf entries[8];
+static struct kith_buf entries[128];
 static uint32_t entry_count;
 
 static inline void keep(void)

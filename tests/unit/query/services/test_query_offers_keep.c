@@ -494,9 +494,11 @@ static void the_latest_withdrawals_are_kept(void **state)
 		snprintf(id, sizeof(id), "s%d", i);
 		withdraw(id, now + i);
 	}
-	assert_int_equal(offers->withdrawals.count, KITH_WITHDRAWALS_MAX);
-	for (int i = 0; i < KITH_WITHDRAWALS_MAX; i++)
-		assert_true(offers->withdrawals.table[i].at >= now + KITH_WITHDRAWALS_MAX);
+	assert_int_equal(retracted_by_a_start(1000000), KITH_WITHDRAWALS_MAX);
+	for (int i = 0; i < KITH_WITHDRAWALS_MAX; i++) {
+		snprintf(id, sizeof(id), "s%d", KITH_WITHDRAWALS_MAX + i);
+		assert_string_equal(node->dropped[i], id);
+	}
 }
 
 static void withdrawals_delay_no_live_service(void **state)
