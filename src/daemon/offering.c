@@ -167,8 +167,11 @@ void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk
 	if (!is_on_disk) {
 		d->offering.saved = d->offering.asked = UINT64_MAX; /* the retry writes all entries */
 		retry_later(d);
+		if (kith_offers_has_session(d->offering.offers))
+			kith_services_file_unmark(d);
 	} else if (ticket == d->offering.ticket) {
 		d->offering.saved = d->offering.asked;
+		d->offering.file.lacks_sessions = false;
 		d->offering.file.exists = d->offering.file.has_count = true;
 		kith_services_file_mark(d);
 	}
@@ -319,7 +322,8 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 		result = KITH_FILE_BAD;
 	}
 	kith_kept_log_free(&log);
-	kith_offers_repeat_withdrawals(d->offering.offers, kith_clock_now());
+	if (d->offering.file.marked_epoch != 0) /* or an unstored session may have such an id */
+		kith_offers_repeat_withdrawals(d->offering.offers, kith_clock_now());
 	record_loss(d, path, result);
 	/* A damaged file is as good as what was read of it only when it is written anew. */
 	d->offering.saved = d->offering.asked = kith_offers_revision(d->offering.offers);

@@ -52,23 +52,60 @@ start owner
 start absent -o "cluster.seed=$(addr owner)"
 check "it drops the services of an owner that has none left" ask absent wait 'service kept==0' --for 10s
 
+# A file that may lack a session proves no withdrawal. The control loses its file, so it retracts
+# everything, and later than the owner would have.
+restart_keeps() { # CLAIM SERVICE PORT
+	start control -o "cluster.seed=$(addr absent)"
+	ask control -q register on-control --port 85
+	check "the member lists the control" ask absent wait 'service on-control>=1' --for 20s
+	stop control
+	rm "$tmp/control/services"
+	start owner -o "cluster.seed=$(addr absent)"
+	check "it learns of the owner's restart" until_true lists absent "$(addr owner)"
+	start control -o "cluster.seed=$(addr absent)"
+	check "it drops the control" ask absent wait 'service on-control==0' --for 10s
+	check "$1" lists_port "$2" "$3"
+	stop control
+}
+
 # Release 1.0.0 stores no sessions. It raises the epoch, and leaves the file of services and its mark alone.
 stop owner
 mkdir "$tmp/before"
 cp "$tmp/owner/services" "$tmp/owner/has-services" "$tmp/before"
-for name in owner control; do
-	start $name -o "cluster.seed=$(addr absent)"
-	ask $name -q register "on-$name" --port 85
-	check "the member lists a service of $name" ask absent wait "service on-$name>=1" --for 20s
-	stop $name
-done
-cp "$tmp/before/services" "$tmp/before/has-services" "$tmp/owner"
 start owner -o "cluster.seed=$(addr absent)"
-check "the member learns of the upgrade" until_true lists absent "$(addr owner)"
-# The control retracts everything, and later than the owner would have.
-rm "$tmp/control/services"
-start control -o "cluster.seed=$(addr absent)"
-check "it drops the service of a lost file" ask absent wait 'service on-control==0' --for 10s
-check "but keeps one that an older release has not stored" lists_port on-owner 85
+ask owner -q register unstored --port 86
+check "the member lists a new service" until_true lists_port unstored 86
+stop owner
+cp "$tmp/before/services" "$tmp/before/has-services" "$tmp/owner"
+restart_keeps "but keeps what an older release has not stored" unstored 86
+
+if command -v prlimit >/dev/null; then
+	ask owner -q register job --port 87 && ask owner -q deregister job
+	prlimit --pid "$(pid owner)" --fsize=0:
+	"${kith:?}" --socket "$tmp/owner.sock" run --service job:88 -- sleep 300 >/dev/null 2>&1 &
+	echo $! >"$tmp/job.pid"
+	check "the member lists a session on a full disk" until_true lists_port job 88
+	# A session does not wait for the disk, but this later change does.
+	ask owner -q tag set --persist generation=3 2>/dev/null
+	check "the owner cannot store it" test $? -eq 70
+	kill -STOP "$(pid job)" # so that it cannot register again
+	stop owner
+	restart_keeps "but keeps that session, although its id was withdrawn before" job 88
+	kill -CONT "$(pid job)"
+
+	# The mark's first line has 20 bytes.
+	mark_size_is() { test "$(wc -c <"$tmp/owner/has-services")" "$1" 20; }
+	check "the session returns" ask owner wait 'service job>=1' --for 20s
+	check "and so does the mark's entry" until_true mark_size_is -gt
+	prlimit --pid "$(pid owner)" --fsize=0:
+	ask owner -q tag set --persist generation=4 2>/dev/null
+	check "a failed write cuts the mark" until_true mark_size_is -eq
+	prlimit --pid "$(pid owner)" --fsize=unlimited:
+	ask owner -q tag set --persist generation=5
+	check "and a successful one restores it" until_true mark_size_is -gt
+	stop job
+else
+	skip "a session on a full disk stays" "prlimit(1) is missing"
+fi
 
 done_testing
