@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "daemon/daemon.h"
 
+#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -92,9 +93,12 @@ static void cut_mark(void *daemon)
 {
 	const struct kith_daemon *d = daemon;
 	char path[KITH_PATH_MAX];
+	const int fd = open(kith_state_path(&d->state, mark_kind.name, path), O_WRONLY | O_CLOEXEC);
 
-	kith_state_path(&d->state, mark_kind.name, path);
-	(void)!truncate(path, (off_t)strlen(mark_kind.first_line));
+	if (fd < 0)
+		return;
+	(void)!ftruncate(fd, (off_t)strlen(mark_kind.first_line));
+	close(fd);
 }
 
 static void on_cut(void *daemon)
