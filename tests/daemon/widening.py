@@ -48,6 +48,11 @@ class Cluster:
         self.kith("renew", "--install", "-", "-a", name, stdin=made["renewer_file"])
         return made["id"]
 
+    def succeeds_if_ready(self, *words):
+        answer = self.ask(*words)
+        assert answer["ok"] or answer["error"]["code"] == "not_ready", answer
+        return answer["ok"]
+
     def steal_renewer(self):
         """Only kith limits a renewer's file to dates, so STOLEN has the key without its delegation."""
         self.renewer("stolen", *ROOT)
@@ -232,7 +237,7 @@ def shorter_heir():
         c = Cluster()
         c.kith("authority", "pool", "app", "--name", "n*")
         c.kith("authority", "vouch", "site", "--name", "s*")
-        c.renewer("r", *ROOT)
+        renewer_id = c.renewer("r", *ROOT)
         c.kith("authority", "vouch", "new", "--vouches", "--external", *limit, *ROOT)
         c.kith("renew", "a", "--days", "9", *HEIR)
         tickets = [c.ask("ticket", "--ttl", ttl, *ROOT)["ticket"] for ttl in ("400d", "7d")]
@@ -252,7 +257,9 @@ def shorter_heir():
         ends = [line.split("\t")[5][:10] for line in Path("site.issued").read_text().splitlines()[-2:]]
         check("also for a new host over ssh", ends[0] == ends[1], ends)
         c.advance(7)
-        check("and a renewer works too", c.ask("renew", "--auto", "-a", "r")["renewed"][0]["name"] == "a")
+        # The step expires the peers' records, so kithd is not ready until they have signed new ones.
+        until(lambda: c.succeeds_if_ready("renew", "--auto", "-a", "r"))
+        check("and a renewer works too", until(lambda: c.member("a").get("issuer") == renewer_id))
         os.chdir("..")
 
 
