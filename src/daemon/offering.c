@@ -322,7 +322,8 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 		result = KITH_FILE_BAD;
 	}
 	kith_kept_log_free(&log);
-	if (d->offering.file.marked_epoch != 0) /* or an unstored session may have such an id */
+	/* Without the mark's entry, an unstored session may have taken a withdrawn id. */
+	if (d->offering.file.marked_epoch != 0)
 		kith_offers_repeat_withdrawals(d->offering.offers, kith_clock_now());
 	record_loss(d, path, result);
 	/* A damaged file is as good as what was read of it only when it is written anew. */

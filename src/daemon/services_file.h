@@ -20,7 +20,8 @@ struct kith_services_file {
 	struct kith_stored mark;
 	struct kith_saver_task cut;
 	bool exists, has_count;
-	bool lacks_sessions, is_cutting;
+	bool lacks_sessions;   /* the last write failed while the host had a session */
+	bool is_cutting;       /* the saver has `cut` */
 	bool is_marked;	       /* `has-services` is on disk, or on its way there */
 	uint32_t marked_epoch; /* its entry; 0: none */
 	uint32_t epoch;	       /* the one on disk */

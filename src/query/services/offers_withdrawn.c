@@ -85,8 +85,8 @@ void kith_withdrawals_restore(struct kith_offers *o, kith_us now, const char *id
 
 	if (!kith_value_u64(kith_value_get(entry, "withdrawn_unix_ms"), &then_ms)) {
 		kith_withdrawals_add(o, id, now);
-		(void)!kith_node_service_retract(o->node, now,
-						 id); /* members have no deletion yet */
+		/* The members have no deletion yet. */
+		(void)!kith_node_service_retract(o->node, now, id);
 	} else if (then_ms >= unix_ms) {
 		kith_withdrawals_add(o, id, now);
 	} else if (unix_ms - then_ms < LIFE / KITH_MS) {
