@@ -16,8 +16,6 @@ libkith_agent_la_SOURCES = \
 	%D%/forget.h \
 	%D%/fork.c \
 	%D%/fork.h \
-	%D%/lookup.c \
-	%D%/lookup.h \
 	%D%/loop.c \
 	%D%/open.c \
 	%D%/pick.c \

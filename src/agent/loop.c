@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Passes the agent's input to the node, runs the timers, and carries out the node's output. */
 #include "agent/agent.h"
-#include "agent/lookup.h"
+#include "host/lookup.h"
 #include "base/lifetime.h"
 #include "base/time.h"
 #include "host/clock.h"

@@ -14,6 +14,8 @@ libkith_host_la_SOURCES = \
 	%D%/icmp.h \
 	%D%/identity.c \
 	%D%/identity.h \
+	%D%/lookup.c \
+	%D%/lookup.h \
 	%D%/renewal.c \
 	%D%/renewal.h \
 	%D%/netwatch.c \

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * agent/lookup.h: resolves host names with getaddrinfo(), without blocking the agent.
+ * host/lookup.h: resolves host names with getaddrinfo(), without blocking the agent.
  *
  * Each lookup is a detached thread that sends its answer to a socket pair. It shares no memory
  * with the agent, so closing the agent never waits for a name server.
  */
-#ifndef KITH_AGENT_LOOKUP_H
-#define KITH_AGENT_LOOKUP_H
+#ifndef KITH_HOST_LOOKUP_H
+#define KITH_HOST_LOOKUP_H
 
 #include "host/seeds.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "agent/lookup.h"
+#include "host/lookup.h"
 #include "host/sockaddr.h"
 #include "host/thread.h"
 #include <errno.h>
