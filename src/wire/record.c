@@ -126,6 +126,14 @@ static bool read_optional(struct kith_rd *r, uint8_t field[16])
 	return true;
 }
 
+void kith_member_body_count_addrs(struct kith_member_body *m, uint8_t count)
+{
+	m->addr_count = count;
+	while (m->addr_count > 1 && m->addrs[m->addr_count - 1].port == 0)
+		m->addr_count--;
+	m->service_addr_count = (uint8_t)(count - m->addr_count);
+}
+
 int kith_member_body_read(struct kith_bytes body, struct kith_member_body *m)
 {
 	struct kith_member_body got = {.addr_count = 0};
@@ -147,6 +155,7 @@ int kith_member_body_read(struct kith_bytes body, struct kith_member_body *m)
 	for (uint8_t i = 0; i < entries; i++)
 		if (!read_addr(&r, &got))
 			return KITH_EMALFORMED;
+	kith_member_body_count_addrs(&got, got.addr_count);
 	got.tags.len = kith_rd_u16(&r);
 	got.tags.p = kith_rd_bytes(&r, got.tags.len);
 	if (!r.bad && kith_rd_left(&r) >= sizeof(got.stored_serial))
@@ -169,7 +178,7 @@ int kith_member_body_write(const struct kith_member_body *m, uint8_t *out, size_
 
 	if (m->tags.len > KITH_TAGS_MAX)
 		return KITH_ETOOBIG;
-	if (!member_is_valid(m) || m->addr_count > KITH_ADDRS_MAX)
+	if (!member_is_valid(m) || kith_member_body_all_addrs(m) > KITH_ADDRS_MAX)
 		return KITH_EINVAL;
 	kith_wr_init(&w, out, *len);
 	kith_wr_bytes(&w, m->session_pk, sizeof(m->session_pk));
@@ -180,8 +189,8 @@ int kith_member_body_write(const struct kith_member_body *m, uint8_t *out, size_
 	kith_wr_u8(&w, m->flags);
 	kith_wr_bytes(&w, m->version, sizeof(m->version));
 	kith_wr_u8(&w, m->profile);
-	kith_wr_u8(&w, m->addr_count);
-	for (uint8_t i = 0; i < m->addr_count; i++) {
+	kith_wr_u8(&w, kith_member_body_all_addrs(m));
+	for (uint8_t i = 0; i < kith_member_body_all_addrs(m); i++) {
 		const struct kith_addr *a = &m->addrs[i];
 
 		if (a->family != ADDR_IP4 && a->family != ADDR_IP6)

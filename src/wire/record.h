@@ -100,12 +100,19 @@ struct kith_member_body {
 	uint8_t version[3];
 	uint8_t profile;
 	struct kith_addr addrs[KITH_ADDRS_MAX];
-	uint8_t addr_count;
+	uint8_t addr_count;	    /* those for gossip */
+	uint8_t service_addr_count; /* those behind them, with port 0, which only services use */
 	struct kith_bytes tags; /* borrowed */
 	uint64_t stored_serial; /* of the certificate that the owner has on disk; 0: not reported */
 	struct kith_issuer_claim claim;
 	uint64_t key_number; /* of the announcement that the owner has on disk, or 0; only with an issuer */
 };
+/* Sets both counts from the first `count` entries of m->addrs. */
+void kith_member_body_count_addrs(struct kith_member_body *m, uint8_t count);
+static inline uint8_t kith_member_body_all_addrs(const struct kith_member_body *m)
+{
+	return (uint8_t)(m->addr_count + m->service_addr_count);
+}
 /* KITH_EMALFORMED: a state out of range, min > max, more than KITH_ADDRS_MAX addresses, no usable
  * length, tags over KITH_TAGS_MAX or not a msgpack map of text to text. */
 KITH_MUST_USE int kith_member_body_read(struct kith_bytes body, struct kith_member_body *m);

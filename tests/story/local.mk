@@ -16,6 +16,7 @@ quick_programs += %D%/story_leave
 quick_programs += %D%/story_stranger
 quick_programs += %D%/story_same
 quick_programs += %D%/story_seeds
+quick_programs += %D%/story_addresses
 quick_programs += %D%/story_memory
 quick_programs += %D%/story_forget
 quick_programs += %D%/story_gone

@@ -269,7 +269,7 @@ void kith_offer_on_timer(struct kith_node *n, void *owner)
 static bool is_allowed(const struct kith_node *n, const struct kith_service_body *body)
 {
 	return kith_trust_allows_service(&n->own->certificate->c, body, n->own->body.addrs,
-					 n->own->body.addr_count);
+					 kith_member_body_all_addrs(&n->own->body));
 }
 
 /* A new entry; NULL: no memory. */

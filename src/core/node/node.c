@@ -326,21 +326,31 @@ int kith_node_set_seeds(struct kith_node *n, kith_us now, const struct kith_addr
 
 int kith_node_advertise(struct kith_node *n, kith_us now, const struct kith_addr *addrs, size_t count)
 {
-	struct kith_member_body *body;
+	struct kith_member_body *body, next;
+	bool has_moved;
 
-	if (n == NULL || count == 0 || count > KITH_ADDRS_MAX || !are_usable(addrs, count))
+	if (n == NULL || addrs == NULL || count == 0 || count > KITH_ADDRS_MAX)
+		return KITH_EINVAL;
+	memcpy(next.addrs, addrs, count * sizeof(*addrs));
+	kith_member_body_count_addrs(&next, (uint8_t)count);
+	for (size_t i = next.addr_count; i < count; i++)
+		next.addrs[i].port = 1; /* only the host has to be usable */
+	if (!are_usable(next.addrs, count))
 		return KITH_EINVAL;
 	enter(n, now);
 	if (n->own->is_over)
 		return KITH_ESTATE;
 	body = &n->own->body;
-	if (kith_addrs_eq(addrs, count, body->addrs, body->addr_count))
+	if (kith_addrs_eq(addrs, count, body->addrs, kith_member_body_all_addrs(body)))
 		return 0;
+	has_moved = !kith_addrs_eq(addrs, next.addr_count, body->addrs, body->addr_count);
 	memcpy(body->addrs, addrs, count * sizeof(*addrs));
-	body->addr_count = (uint8_t)count;
-	n->feedback->seen_at = (struct kith_addr){0};
+	kith_member_body_count_addrs(body, (uint8_t)count);
 	kith_own_sign(n, KITH_OWN_ADDRESS);
-	kith_join_retry(n);
+	if (has_moved) {
+		n->feedback->seen_at = (struct kith_addr){0};
+		kith_join_retry(n);
+	}
 	return 0;
 }
 

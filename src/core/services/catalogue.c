@@ -254,7 +254,8 @@ static bool is_allowed(const struct kith_peer *owner, const struct kith_service_
 	if ((s->flags & KITH_SERVICE_PART) != 0)
 		return true; /* it is its service that may be listed */
 	return (s->flags & KITH_SERVICE_DELETED) == 0 &&
-	       kith_trust_allows_service(&owner->certificate->c, &body, b->addrs, b->addr_count);
+	       kith_trust_allows_service(&owner->certificate->c, &body, b->addrs,
+					 kith_member_body_all_addrs(b));
 }
 
 /* What is listed of one that was cut may still be what its owner said before, of another name, or at other
