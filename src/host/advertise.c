@@ -81,6 +81,64 @@ static void vote_members(struct kith_routes *r, const struct kith_advertise_inpu
 		kith_routes_vote(r, &in->caller, VOTE_CALLER, true);
 }
 
+/* --- the first family ------------------------------------------------------------------------ */
+
+/* The node does not retry a seed that it has reached in the other family. So a failure of IPv4 counts
+ * only if the seed was up from the start, and this host had its IPv4 address by then. */
+static void judge_seeds(struct kith_family_order *o, const struct kith_advertise_inputs *in,
+			bool has_ipv4)
+{
+	uint32_t ipv4 = 0, failed = 0;
+	bool has_joined = false;
+	struct kith_seed s;
+
+	for (uint32_t cursor = 0; in->node != NULL && kith_node_seeds(in->node, &cursor, &s);) {
+		const bool is_joined = s.tried && s.result == KITH_SEED_JOINED;
+
+		if (is_joined && (s.addr.family == 4 || !has_ipv4))
+			o->of_seeds = 4;
+		has_joined |= is_joined && s.attempts == 1;
+		if (s.addr.family != 4)
+			continue;
+		ipv4++;
+		failed += s.tried && (s.result == KITH_SEED_TIMEOUT || s.result == KITH_SEED_REFUSED);
+	}
+	if (o->of_seeds == 0 && has_joined && failed == ipv4 && (failed > 0 || in->seed_count == 0))
+		o->of_seeds = 6;
+}
+
+/* Absent members count too, so that an outage does not change the order. */
+static void judge_members(struct kith_family_order *o, const struct kith_node *node)
+{
+	uint32_t cursor = 0, voters = 0, ipv6 = 0;
+	struct kith_member m;
+
+	while (node != NULL && voters < VOTERS_MAX && kith_node_members(node, &cursor, &m)) {
+		voters += !m.self;
+		ipv6 += !m.self && m.addrs[0].family == 6;
+	}
+	if (o->of_members == 0 && 2 * ipv6 > voters)
+		o->of_members = 6;
+	else if (o->of_members == 6 && 2 * ipv6 <= voters && voters > 0)
+		o->of_members = 4;
+}
+
+static bool is_ipv6_first(struct kith_family_order *o, const struct kith_advertise_inputs *in,
+			  const struct kith_routes *r)
+{
+	size_t ipv6 = 0;
+
+	for (size_t i = 0; i < in->seed_count; i++)
+		ipv6 += in->seeds[i].family == 6;
+	if (in->seed_count > 0 && (ipv6 == 0 || ipv6 == in->seed_count))
+		return ipv6 > 0;
+	judge_seeds(o, in, kith_routes_best(r, 4) != NULL); /* also those of `kith join` */
+	if (in->seed_count > 0 || o->of_seeds != 0)
+		return o->of_seeds == 6;
+	judge_members(o, in->node);
+	return o->of_members == 6;
+}
+
 /* --- the choice ------------------------------------------------------------------------------ */
 
 static void add(struct kith_advertised *out, struct kith_addr a, uint16_t port)
@@ -184,13 +242,28 @@ static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool
 	return best->source;
 }
 
+/* [::] opens IPv6 and then IPv4. The operator wrote every other order. */
+static bool is_pair(const struct kith_listens *l, size_t i)
+{
+	return i + 1 < l->count && l->all[i].addr.family == 6 &&
+	       kith_addr_is_unspecified(&l->all[i].addr) && kith_addr_is_unspecified(&l->all[i + 1].addr);
+}
+
+static const struct kith_addr *listener_at(const struct kith_listens *l, size_t i, bool prefers_ipv6)
+{
+	if (!prefers_ipv6 && is_pair(l, i))
+		return &l->all[i + 1].addr;
+	return &l->all[!prefers_ipv6 && i > 0 && is_pair(l, i - 1) ? i - 1 : i].addr;
+}
+
 static void add_auto(struct kith_advertised *out, const struct kith_advertise_inputs *in,
 		     const struct kith_routes *r, bool is_on_loopback)
 {
-	struct kith_advertised loopback = {0};
+	const bool prefers_ipv6 = is_ipv6_first(&out->order, in, r);
+	struct kith_advertised loopback = {.order = out->order};
 
 	for (size_t i = 0; i < in->listens->count; i++) {
-		const struct kith_addr *bound = &in->listens->all[i].addr;
+		const struct kith_addr *bound = listener_at(in->listens, i, prefers_ipv6);
 		const struct kith_addr a = kith_addr_is_unspecified(bound)
 						   ? choose(r, bound->family, is_on_loopback, in)
 						   : *bound;
@@ -204,7 +277,7 @@ static void add_auto(struct kith_advertised *out, const struct kith_advertise_in
 
 bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in)
 {
-	struct kith_advertised next = {0};
+	struct kith_advertised next = {.order = own->order};
 	struct kith_routes routes;
 	bool is_on_loopback, is_offline;
 

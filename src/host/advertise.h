@@ -11,9 +11,16 @@
 #include "host/sockets.h"
 #include <kith/kith.h>
 
+/* The history that keeps the order of the address families steady. Starts as zeros. */
+struct kith_family_order {
+	uint8_t of_seeds;   /* the result of dialling seeds of both families; 4 is final */
+	uint8_t of_members; /* 6 while most members list IPv6 first; after that 4, which is final */
+};
+
 struct kith_advertised {
 	struct kith_addr addrs[KITH_ADDRS_MAX];
 	uint8_t count;
+	struct kith_family_order order;
 };
 
 /* The inputs of the choice. All pointers are borrowed. */

@@ -73,6 +73,7 @@ static void choose(struct kith_netwatch *w, bool may_wait)
 	w->inputs.seeds = kith_seeder_addrs(w->seeder, &w->inputs.seed_count);
 	if (!kith_advertise(&next, &w->inputs) || w->netlink_fd < 0)
 		schedule(w, poll_us);
+	w->own.order = next.order;
 	is_same = kith_addrs_eq(next.addrs, next.count, w->own.addrs, w->own.count);
 	if (!is_same && may_wait && w->netlink_fd >= 0 && put_off(w))
 		return;

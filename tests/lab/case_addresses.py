@@ -54,6 +54,41 @@ def two_cards(lab):
     wait_right(first, second, "the member advertises the card that leads to its seed")
 
 
+def first_family(viewer, host):
+    addrs = viewer.kith("why", host.name).get("member", {}).get("addrs", [])
+    return len(addrs) == 2 and ("6" if addrs[0].startswith("[") else "4")
+
+
+def found_without_seeds(lab):
+    first, *others = lab.hosts
+    authority = f"{lab.directory.name}/x.authority"
+    first.run(KITH, "init", "x", "--name", first.name, "--state", first.state, "-a", authority)
+    for host in others:
+        kith("join", "-", "--state", host.state, input=kith("admit", host.name, "-a", authority))
+
+
+def order_of_families(lab):
+    first, six, four, both, blocked, written = lab.hosts
+    found_without_seeds(lab)
+
+    def joins(host, families, family, claim, *settings):
+        settings += tuple(f"cluster.seed={first.seed(f)}" for f in families)
+        start(host, *(word for setting in settings for word in ("-o", setting)))
+        wait_for(lambda: first_family(first, host) == family, BOUND_S, claim)
+
+    joins(first, "", "4", "IPv4 wins a tie")
+    joins(six, "6", "6", "an IPv6 seed puts IPv6 first")
+    wait_for(lambda: first_family(six, first) == "6", BOUND_S, "a host without seeds follows its member")
+    joins(four, "4", "4", "an IPv4 seed puts IPv4 first, whatever the members list")
+    wait_for(lambda: first_family(six, first) == "4", BOUND_S, "IPv4 wins a tie of the members")
+    ip(blocked, f"route add unreachable {first.address('4')}")
+    joins(blocked, "46", "6", "IPv6 is first if only the IPv6 seed works")
+    joins(written, "4", "6", "a written order stays", *(f"network.listen={written.seed(f)}" for f in "64"))
+    joins(both, "64", "4", "IPv4 is first if both seeds work")
+    changes = [host.log_tail(1000).count("advertise.changed") for host in lab.hosts]
+    check("no order flaps", changes == [2, 0, 0, 0, 1, 0], changes)
+
+
 def a_change_in_two_steps(lab):
     """The choice that an earlier change scheduled is due just when the host's address is deleted."""
     host, seed = lab.hosts
@@ -201,6 +236,7 @@ def behind_nat(lab):
 
 run(scene([late_and_changing_network], hosts=3, cluster=False),
     *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
+    scene([order_of_families], hosts=6, cluster=False),
     scene([a_change_in_two_steps], hosts=2, cluster=False, families="4"),
     scene([a_join_before_the_next_choice], hosts=2, cluster=False, families="4"),
     scene([ipv6_states], hosts=2, cluster=False, families="4"),
