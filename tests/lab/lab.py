@@ -208,6 +208,9 @@ class Host:
         self.conf = os.path.join(directory, "kith.conf")  # of all
         self.process = None
         self.wrapper = []  # a command that kithd is started through
+        self.plug_in()
+
+    def plug_in(self):
         self._ip("link set lo up", *self._addresses("add"), "link set kith0 up txqueuelen 5000")
 
     def address(self, family=None):
@@ -307,7 +310,7 @@ class Host:
 
 class Lab:
     def __init__(self, hosts=5, families="46", seed=1, cluster=True, conf="", network=Net,
-                 is_aged=aged.IS_WANTED):
+                 is_aged=aged.IS_WANTED, host=Host):
         """`conf` is the configuration of all kithd; empty: the defaults have to do."""
         self.directory = tempfile.TemporaryDirectory(prefix="kith-lab.")
         self.net, self.hosts, self.members, self.seed = None, [], [], seed
@@ -316,7 +319,7 @@ class Lab:
             file.write(conf)
         try:
             self.net = network(hosts, seed)
-            self.hosts = [Host(i + 1, namespace, self.directory.name, families)
+            self.hosts = [host(i + 1, namespace, self.directory.name, families)
                           for i, namespace in enumerate(self.net.namespaces)]
             if cluster:
                 self.members = self.hosts

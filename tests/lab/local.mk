@@ -39,6 +39,9 @@ if HAVE_HTTP
 slow_scripts += %D%/case_copies.py
 slow_scripts += %D%/case_chaos.py %D%/case_history.py %D%/case_names.py %D%/case_proxy.py \
 	%D%/case_retries.py %D%/case_torture.py
+if HAVE_DNS
+slow_scripts += %D%/case_networks.py
+endif
 if HAVE_CURL
 if HAVE_DNS
 slow_scripts += %D%/case_alone.py %D%/case_deploy.py
@@ -48,6 +51,8 @@ endif
 EXTRA_DIST += %D%/long_deploy.py %D%/deploy/README.md %D%/deploy/backends.py %D%/deploy/events.py \
 	%D%/deploy/load.py %D%/deploy/machine.py %D%/deploy/proxies.py %D%/deploy/runner.py \
 	%D%/deploy/webd.py
+EXTRA_DIST += %D%/networks/README.md %D%/networks/answers.py %D%/networks/job.py %D%/networks/table.py \
+	%D%/networks/web.py %D%/networks/wiring.py
 EXTRA_DIST += %D%/torture/machines.py
 EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
 	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \
