@@ -12,8 +12,9 @@ enum { SUBNET_BYTES = 8 };
 
 /* One vote of a class outweighs all votes of the classes below. Seeds rank above members because the
  * operator chose their addresses, while a member may itself have picked the wrong card. */
-#define VOTE_UNPROVEN UINT64_C(1)
-#define VOTE_CALLER (UINT64_C(1) << 12)
+#define VOTE_OWN_SEED UINT64_C(1)
+#define VOTE_UNPROVEN (UINT64_C(1) << 8)
+#define VOTE_CALLER (UINT64_C(1) << 20)
 #define VOTE_LIVE_MEMBER (UINT64_C(1) << 24)
 #define VOTE_PROVEN_SEED (UINT64_C(1) << 36)
 
@@ -27,11 +28,16 @@ static bool is_served(const struct kith_advertise_inputs *in, const struct kith_
 	return false;
 }
 
-/* Only a proven seed justifies an address on a second interface. */
+/* Only a proven seed justifies an address on a second interface. A local address proves nothing,
+ * because every host may have it, as under Vagrant. */
 static void vote_seed(struct kith_routes *r, const struct kith_advertise_inputs *in,
 		      const struct kith_addr *a, bool is_proven)
 {
-	if (is_served(in, a))
+	if (!is_served(in, a))
+		return;
+	if (kith_routes_is_local(r, a))
+		kith_routes_vote(r, a, VOTE_OWN_SEED, false);
+	else
 		kith_routes_vote(r, a, is_proven ? VOTE_PROVEN_SEED : VOTE_UNPROVEN, is_proven);
 }
 
@@ -44,7 +50,7 @@ static bool vote_seeds(struct kith_routes *r, const struct kith_advertise_inputs
 
 	for (size_t i = 0; i < in->seed_count; i++) {
 		has_loopback |= kith_addr_is_loopback(&in->seeds[i]);
-		vote_seed(r, in, &in->seeds[i], kith_routes_is_local(r, &in->seeds[i]));
+		vote_seed(r, in, &in->seeds[i], false);
 	}
 	while (in->node != NULL && kith_node_seeds(in->node, &cursor, &seed))
 		vote_seed(r, in, &seed.addr, seed.tried && seed.result == KITH_SEED_JOINED);

@@ -10,6 +10,7 @@ from datacenter import add_other_cards, advertised, ip, kith, plug, problems, st
 from lab import BOUND_S, KITH, check, run, say, scene, wait_for
 
 SETTLE_S = 0.25  # delay_us in host/netwatch.c
+FAST = "[timing]\nprofile = local\n"
 
 
 def wait_right(viewer, host, claim):
@@ -87,6 +88,27 @@ def order_of_families(lab):
     joins(both, "64", "4", "IPv4 is first if both seeds work")
     changes = [host.log_tail(1000).count("advertise.changed") for host in lab.hosts]
     check("no order flaps", changes == [2, 0, 0, 0, 1, 0], changes)
+
+
+def a_seed_that_every_host_has(lab):
+    """Vagrant gives all machines one NAT address, and kith init makes that the seed."""
+    first, second = lab.hosts
+    lab.admit(lab.hosts, ["10.0.2.15"])
+    for host in lab.hosts:
+        ip(host, "link add nat0 up type bridge", "addr add 10.0.2.15/24 dev nat0",
+           "route add default via 10.0.2.2")
+        start(host)
+    second.kith("join", first.seed())
+    wait_right(second, first, "a member outweighs the host's own address among the seeds")
+    wait_right(first, second, "so does a seed that answered")
+    second.stop()
+    lab.wait_seen(second, "failed", BOUND_S, "the cluster stops host by host", by=[first])
+    first.stop()
+    for host in lab.hosts:
+        start(host)
+        wait_right(host, host, "an absent member outweighs that address too")
+    lab.start(lab.hosts)
+    lab.wait_all(BOUND_S, "the cluster forms again")
 
 
 def a_change_in_two_steps(lab):
@@ -237,9 +259,11 @@ def behind_nat(lab):
 run(scene([late_and_changing_network], hosts=3, cluster=False),
     *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
     scene([order_of_families], hosts=6, cluster=False),
+    scene([a_seed_that_every_host_has], hosts=2, cluster=False, families="4",
+          conf=FAST + "restart-grace = 1s\n"),
     scene([a_change_in_two_steps], hosts=2, cluster=False, families="4"),
     scene([a_join_before_the_next_choice], hosts=2, cluster=False, families="4"),
     scene([ipv6_states], hosts=2, cluster=False, families="4"),
     scene([a_floating_address], hosts=2, cluster=False, families="4"),
     scene([thousands_of_addresses], hosts=1, cluster=False, families="4"),
-    scene([behind_nat], hosts=2, cluster=False, families="4", conf="[timing]\nprofile = local\n"))
+    scene([behind_nat], hosts=2, cluster=False, families="4", conf=FAST))
