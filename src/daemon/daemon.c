@@ -273,6 +273,7 @@ void kith_daemon_end(struct kith_daemon *d)
 			kith_tick_stop(d);
 	}
 	kith_drill_end(d, "kithd stops");
+	kith_path_tests_stop(d);
 	kith_keep_stop(d);
 	kith_checker_free(&d->checker);
 	kith_resolver_free(&d->resolver);

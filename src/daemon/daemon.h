@@ -23,6 +23,7 @@
 #include "daemon/limits.h"
 #include "host/renewal.h"
 #include "daemon/name_file.h"
+#include "daemon/path_tests.h"
 #include "daemon/network_problems.h"
 #include "daemon/retry_file.h"
 #include "daemon/services_file.h"
@@ -86,6 +87,7 @@ struct kith_daemon {
 	struct kith_drill drill;
 	struct kith_switches switches;
 	struct kith_name_file name_file;
+	struct kith_path_tests path_tests;
 	struct kith_dns_host *dns;            /* NULL: none */
 	struct kith_app app;
 	struct kith_rpc *rpc;

@@ -248,6 +248,7 @@ int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report 
 		result = kith_retry_file_restore(d, r);
 	if (result == KITH_FILE_OK)
 		result = kith_name_file_restore(d, r);
+	kith_path_tests_restore(d);
 	d->offering.file.epoch = epoch;
 	set_kept_timer(d);
 	return kith_file_exit_code(result);

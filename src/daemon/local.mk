@@ -89,6 +89,8 @@ libkith_daemon_la_SOURCES = \
 	%D%/limits.h \
 	%D%/name_file.c \
 	%D%/name_file.h \
+	%D%/path_tests.c \
+	%D%/path_tests.h \
 	%D%/network_problems.c \
 	%D%/network_problems.h \
 	%D%/offering.c \

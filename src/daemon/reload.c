@@ -104,6 +104,7 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 	if (!kith_conf_same(old, d->conf, KITH_OPTION_NODE_TAG))
 		kith_offering_tags(d, (struct kith_bytes){tags->bytes, tags->len});
 	kith_routing_configure(d);
+	kith_path_tests_configure(d);
 	kith_dns_reload(d->dns, d->conf);
 	if (kith_conf_number(d->conf, KITH_OPTION_CHAOS_ALLOW) == 0)
 		kith_drill_end(d, "chaos.allow is off");

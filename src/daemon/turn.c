@@ -177,7 +177,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_stop_look(d);
 	/* Deadlines are counted from now, not from when the loop woke up. */
 	ev_now_update(loop);
-	set_deadline(d, streams_due);
+	set_deadline(d, kith_us_min(streams_due, kith_path_tests_turn(d)));
 }
 
 /* Datagrams come first, and this comes between them and all others who are ready: the answer to a probe

@@ -41,6 +41,7 @@
 #define KITH_STATE_HAS_SERVICES "has-services"
 #define KITH_STATE_RETRIES "retries"
 #define KITH_STATE_NAMES "names"
+#define KITH_STATE_FAMILIES "families"
 #define KITH_STATE_ADMITTED "admitted"
 #define KITH_STATE_MACHINE "machine"
 #define KITH_STATE_HISTORY "history"

@@ -213,6 +213,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/failover.c \
 	%D%/services/failover.h \
 	%D%/services/forget.h \
+	%D%/services/families.c \
+	%D%/services/families.h \
 	%D%/services/review.c \
 	%D%/services/review.h \
 	%D%/services/routing.c \

@@ -89,6 +89,8 @@ enum kith_option_type {
 	  "classic: answers follow member states alone, and quarantine removes every instance") \
 	X(ANSWERS_WHEN_ALONE, "answers", "when-alone", WORD, 1, "empty", 0, 0, "empty keep", true, \
 	  "keep: while no other member answers, name the last known instances rather than none") \
+	X(ANSWERS_FAMILIES, "answers", "families", WORD, 1, "reachable", 0, 0, "reachable all", true, \
+	  "all: also give an address family in which this host cannot reach the instance") \
 	X(DNS_LISTEN, "dns", "listen", LISTEN, KITH_LISTENS_MAX, "127.0.0.1:5486", 0, KITH_PORT_DNS, "", \
 	  false, "address to listen on for DNS, UDP and TCP; the default is skipped if in use; empty: off") \
 	X(DNS_DOMAIN, "dns", "domain", DOMAIN, KITH_DNS_DOMAINS_MAX, "kith.internal", 0, 0, "", true, \

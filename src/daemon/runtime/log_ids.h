@@ -57,6 +57,8 @@
 	  "a registered service could not be restored after a restart") \
 	X(SERVICE_WITHHELD, "service.withheld", WARN, "a local service cannot be published now") \
 	X(SERVICE_RESUMED, "service.resumed", INFO, "a withheld service is published") \
+	X(FAMILY_OMITTED, "family.omitted", INFO, "answers omit an address that this host cannot reach") \
+	X(FAMILY_RESTORED, "family.restored", INFO, "answers give both address families again") \
 	X(BREAKER_OPENED, "breaker.opened", WARN, "reported failures opened an instance's circuit breaker") \
 	X(BREAKER_TRIAL, "breaker.trial", INFO, "an instance is back in the answers, on trial") \
 	X(BREAKER_CLOSED, "breaker.closed", INFO, "an instance's circuit breaker closed") \

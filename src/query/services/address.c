@@ -2,6 +2,7 @@
 #include "query/services/address.h"
 #include "base/addr.h"
 #include "base/bytes.h"
+#include "base/cur.h"
 #include "base/text.h"
 #include "query/codec/tree.h"
 #include "query/services/directory.h"
@@ -12,6 +13,45 @@ enum { KEY_BYTES_MAX = 128, VALUE_BYTES_MAX = 1024 };
 
 #define DIGITS "0123456789"
 #define ALPHANUMERIC DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+struct kith_bytes kith_address_list(const struct kith_member *m, uint8_t omitted_family,
+				    uint8_t out[KITH_ADDRESS_LIST_BYTES])
+{
+	enum { FIXARRAY = 0x90, FIXSTR = 0xa0, FIXSTR_MAX = 31, STR8 = 0xd9 }; /* of msgpack */
+	struct kith_addr hosts[KITH_ADDRS_MAX];
+	char text[KITH_ADDR_TEXT_MAX];
+	struct kith_wr w;
+
+	kith_wr_init(&w, out, KITH_ADDRESS_LIST_BYTES);
+	kith_wr_u8(&w, FIXARRAY);
+	for (uint8_t i = 0; i < m->addr_count; i++) {
+		uint8_t len;
+
+		hosts[i] = m->addrs[i];
+		hosts[i].port = 0;
+		if (hosts[i].family == omitted_family || kith_addr_is_among(&hosts[i], hosts, i))
+			continue;
+		len = (uint8_t)strlen(kith_addr_print(&hosts[i], text, sizeof(text)));
+		if (len > FIXSTR_MAX)
+			kith_wr_u8(&w, STR8);
+		kith_wr_u8(&w, len > FIXSTR_MAX ? len : FIXSTR | len);
+		kith_wr_bytes(&w, text, len);
+		out[0]++;
+	}
+	return (struct kith_bytes){out, kith_wr_len(&w)};
+}
+
+bool kith_address_is_dual(const struct kith_member *m)
+{
+	bool is_dual = false;
+
+	for (uint8_t i = 0; i < m->addr_count; i++) {
+		if (kith_addr_is_loopback(&m->addrs[i]) || !kith_addr_is_usable(&m->addrs[i]))
+			return false;
+		is_dual |= m->addrs[i].family != m->addrs[0].family;
+	}
+	return is_dual;
+}
 
 bool kith_address_scan(struct kith_bytes host, struct kith_addr *out)
 {

@@ -12,6 +12,7 @@
 #ifndef KITH_QUERY_ADDRESS_H
 #define KITH_QUERY_ADDRESS_H
 
+#include "base/addr.h"
 #include "query/services/meta.h"
 #include <kith/kith.h>
 
@@ -21,6 +22,13 @@ struct kith_tagged {
 	bool is_own;
 };
 
+enum { KITH_ADDRESS_LIST_BYTES = 1 + KITH_ADDRS_MAX * KITH_ADDR_TEXT_MAX };
+
+/* Encodes the member's addresses as those of a service, without family 4 or 6; 0 omits none. */
+struct kith_bytes kith_address_list(const struct kith_member *m, uint8_t omitted_family,
+				    uint8_t out[KITH_ADDRESS_LIST_BYTES]);
+/* Returns true if the member advertises both families, and not on loopback. */
+bool kith_address_is_dual(const struct kith_member *m);
 /* Parses an IP literal. */
 bool kith_address_scan(struct kith_bytes host, struct kith_addr *out);
 bool kith_address_is_advertised(const struct kith_member *m, struct kith_bytes host);

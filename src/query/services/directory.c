@@ -130,6 +130,7 @@ int kith_directory_update(struct kith_directory *d)
 	kith_node_self(d->node, &self);
 	d->names.now = self.heard; /* a node always hears itself */
 	d->alone.port = self.addrs[0].port;
+	d->families.first_family = self.addrs[0].family;
 	if (has_just_joined(d, &v))
 		d->names.joined = d->names.now;
 	if (v.started)
@@ -207,6 +208,7 @@ void kith_directory_init(struct kith_directory *d, const struct kith_node *node,
 	*d = (struct kith_directory){.node = node, .alloc = alloc, .index = index};
 	kith_list_init(&d->routing.queue);
 	kith_list_init(&d->to_review);
+	kith_list_init(&d->families.all);
 	kith_alone_init(&d->alone);
 	d->cursor = KITH_DELTAS_START;
 	d->names.joined = KITH_NEVER;

@@ -21,6 +21,7 @@
 
 #include "query/services/admitted.h"
 #include "query/services/alone.h"
+#include "query/services/families.h"
 #include "query/services/readiness.h"
 #include "query/services/routing.h"
 #include "query/services/sieve.h"
@@ -78,6 +79,7 @@ struct kith_directory {
 	} names;
 	struct kith_admitted admitted;
 	struct kith_alone alone;
+	struct kith_families families;
 	struct kith_readiness readiness;
 	struct kith_routing routing;
 	struct kith_sieves sieves;

@@ -2,6 +2,7 @@
 #include "query/services/directory_in.h"
 #include "base/addr.h"
 #include "base/mem.h"
+#include "query/services/address.h"
 
 struct kith_listed_address {
 	struct kith_ranked link;
@@ -151,19 +152,44 @@ static void release(struct kith_directory *d, const struct kith_listed_member *e
 	kith_mem_free(d->alloc, e->addresses);
 }
 
+/* kith_listed_member.hosts has a list without each of these families, behind a byte for its length.
+ */
+static const uint8_t omissions[] = {0, 4, 6};
+
+static struct kith_bytes write_hosts(const struct kith_member *m, uint8_t *out)
+{
+	size_t len = 0;
+
+	for (size_t i = 0; i < sizeof(omissions) && !m->self && kith_address_is_dual(m); i++) {
+		out[len] = (uint8_t)kith_address_list(m, omissions[i], out + len + 1).len;
+		len += 1u + out[len];
+	}
+	return (struct kith_bytes){out, len};
+}
+
+struct kith_bytes kith_listed_hosts(const struct kith_listed_member *m, uint8_t omitted_family)
+{
+	const uint8_t *at = m->hosts;
+
+	for (size_t i = 0; i + 1 < sizeof(omissions) && omissions[i] != omitted_family; i++)
+		at += 1 + *at;
+	return (struct kith_bytes){at + 1, *at};
+}
+
 /* Gives the entry its groups and its own copy of the member. Returns false without memory. */
 static bool acquire(struct kith_directory *d, struct kith_listed_member *e,
 		    const struct kith_member *m)
 {
 	struct kith_bytes name = kith_bytes_of(m->name), zone = kith_bytes_of(m->zone);
-	uint8_t *at;
+	uint8_t lists[sizeof(omissions) * (1 + KITH_ADDRESS_LIST_BYTES)], *at;
+	const struct kith_bytes hosts = write_hosts(m, lists);
 
 	e->name = kith_name_group_join(d, &d->sets.member_names, name);
 	e->zone = kith_name_group_join(d, &d->sets.zones, zone);
 	name.len++; /* the copies end in NUL */
 	zone.len++;
 	e->addresses = kith_mem_bytes(d->alloc, m->addr_count * sizeof(*e->addresses) + name.len +
-							zone.len + m->tags.len);
+							zone.len + m->tags.len + hosts.len);
 	if (e->name == NULL || e->zone == NULL || e->addresses == NULL) {
 		release(d, e);
 		return false;
@@ -173,6 +199,7 @@ static bool acquire(struct kith_directory *d, struct kith_listed_member *e,
 	e->member.name = (const char *)kith_listed_copy(&at, name).p;
 	e->member.zone = (const char *)kith_listed_copy(&at, zone).p;
 	e->member.tags = kith_listed_copy(&at, m->tags);
+	e->hosts = hosts.len > 0 ? kith_listed_copy(&at, hosts).p : NULL;
 	return true;
 }
 
@@ -189,6 +216,7 @@ static struct kith_listed_member *add(struct kith_directory *d, const struct kit
 	link_entry(d, e);
 	touch(d, e);
 	e->modified = kith_directory_pending(d);
+	kith_families_on_addresses(d, e);
 	return e;
 }
 
@@ -210,6 +238,8 @@ static bool replace(struct kith_directory *d, struct kith_listed_member *e,
 	link_entry(d, e);
 	touch(d, e);
 	kith_alone_follow(&d->alone, e, &old);
+	if (!kith_members_share_addresses(&old.member, m))
+		kith_families_on_addresses(d, e);
 	kith_listed_offers_follow(d, e);
 	if (e->name != old.name)
 		kith_tenure_follow(d, &old);
@@ -267,6 +297,7 @@ void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mi
 		d->self = NULL;
 	d->names.changes += e->tenure.place > 0;
 	kith_listed_offers_clear(d, e);
+	kith_families_drop(d, e);
 	kith_list_remove(&e->in_review);
 	kith_list_remove(&e->alone.link);
 	vacate_name(d, e);

@@ -68,10 +68,15 @@ static uint16_t passing_weight(const struct kith_service *s)
 	return kith_weights_of(s->meta, (struct kith_weights){s->weight, 1}).passing;
 }
 
+static bool has_same_place(const struct kith_listed_offer *e, const struct kith_service *s)
+{
+	return e->offer.service.port == s->port &&
+	       kith_bytes_equal(kith_listed_offer_addrs(e), s->addrs);
+}
+
 static bool has_same_definition(const struct kith_service *a, const struct kith_service *b)
 {
-	return a->port == b->port && passing_weight(a) == passing_weight(b) &&
-	       kith_bytes_equal(a->addrs, b->addrs) && kith_bytes_equal(a->ports, b->ports) &&
+	return passing_weight(a) == passing_weight(b) && kith_bytes_equal(a->ports, b->ports) &&
 	       kith_bytes_equal(a->tags, b->tags) && kith_bytes_equal(a->meta, b->meta);
 }
 
@@ -106,7 +111,7 @@ static void touch(struct kith_directory *d, struct kith_listed_member *owner,
 		d->on_touch(d->on_touch_ctx, &owner->member.mid, &e->offer.service);
 }
 
-/* Copies the service into an entry that has space for its texts. */
+/* Copies the service into an entry that has space for its texts. The caller sets its addrs. */
 static void fill(const struct kith_directory *d, const struct kith_listed_member *owner,
 		 struct kith_listed_offer *e, const struct kith_service *s)
 {
@@ -116,10 +121,10 @@ static void fill(const struct kith_directory *d, const struct kith_listed_member
 	*copy = *s;
 	copy->node = owner->member.name;
 	copy->zone = owner->member.zone;
+	e->addrs_len = (uint16_t)kith_listed_copy(&at, s->addrs).len;
 	copy->name = kith_listed_copy(&at, s->name);
 	copy->id = kith_listed_copy(&at, s->id);
 	copy->note = kith_listed_copy(&at, s->note);
-	copy->addrs = kith_listed_copy(&at, s->addrs);
 	copy->ports = kith_listed_copy(&at, s->ports);
 	copy->tags = kith_listed_copy(&at, s->tags);
 	copy->meta = kith_listed_copy(&at, s->meta);
@@ -175,15 +180,19 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 {
 	struct kith_listed_offer *old = find(owner, s->key), *e;
 	const bool is_update = old != NULL && is_same_instance(&old->offer.service, s);
+	const bool stays = is_update && has_same_place(old, s);
 
-	if (is_update && has_same_content(&old->offer.service, s)) {
+	if (stays && has_same_content(&old->offer.service, s)) {
+		const struct kith_bytes addrs = old->offer.service.addrs;
+
 		fill(d, owner, old, s);
+		old->offer.service.addrs = addrs;
 		return 0;
 	}
 	e = allocate(d, s);
 	if (e == NULL)
 		return KITH_ENOMEM;
-	if (!is_update || !has_same_definition(&old->offer.service, s))
+	if (!stays || !has_same_definition(&old->offer.service, s))
 		d->last.names = kith_directory_pending(d);
 	if (is_update) {
 		kith_review_inherit(&e->offer, &old->offer);
@@ -192,6 +201,8 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 		withdraw(d, owner, old);
 	}
 	fill(d, owner, e, s);
+	kith_families_on_offer(d, owner, e, !stays);
+	e->offer.service.addrs = kith_families_addrs(d, owner, e);
 	e->name->is_mixed |= memcmp(e->name->name, s->name.p, s->name.len) != 0;
 	kith_ranked_add(&d->sets.offers, order_in_directory, &e->offer.service, &e->in_directory);
 	kith_ranked_add(&owner->offers, order_in_owner, s->key, &e->in_owner);
@@ -239,6 +250,7 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		}
 		s->node = owner->member.name;
 		s->zone = owner->member.zone;
+		s->addrs = kith_families_addrs(d, owner, e);
 		s->status = owner->member.status;
 		s->quarantined = owner->member.quarantined;
 		s->silent = owner->member.silent;
@@ -246,6 +258,22 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		e->offer.memory = (uint8_t)kith_alone_memory(&d->alone, owner);
 		touch(d, owner, e);
 		e->offer.index = index > owner->modified ? index : owner->modified;
+	}
+}
+
+void kith_listed_offers_readdress(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	for (uint32_t i = 0; i < kith_ranked_count(owner->offers); i++) {
+		struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
+		const struct kith_bytes addrs = kith_families_addrs(d, owner, e);
+
+		if (kith_bytes_equal(addrs, e->offer.service.addrs))
+			continue;
+		e->offer.service.addrs = addrs;
+		touch(d, owner, e);
+		d->last.names = kith_directory_pending(d);
+		d->changes = UINT64_MAX; /* the next update gives out that index */
+		d->families.has_news = true;
 	}
 }
 

@@ -105,6 +105,7 @@ void kith_review(struct kith_directory *d, const struct kith_review *r)
 			KITH_CONTAINER(d->to_review.next, struct kith_listed_member, in_review);
 
 		kith_list_remove(&m->in_review);
+		kith_families_review(d, m);
 		review_member(d, r, m);
 	}
 }

@@ -133,9 +133,9 @@ void kith_decisions_tick(struct kith_app *s)
 	if (kith_directory_follow(d, s->t.now) != 0)
 		d->followed_until = s->t.now + KITH_SECOND; /* without memory, try again later */
 	kith_node_retain_failed(s->host.node, kith_alone_is_keeping(&d->alone));
-	if (d->alone.has_news)
+	if (d->alone.has_news || d->families.has_news)
 		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_SERVICE);
-	d->alone.has_news = false;
+	d->alone.has_news = d->families.has_news = false;
 	if (kith_list_is_empty(&d->routing.queue))
 		kith_review(d, &(struct kith_review){s->host.node, s->t.now,
 						     s->changed_awaited != 0, on_changed, s});
@@ -145,7 +145,7 @@ kith_us kith_decisions_deadline(const struct kith_app *s)
 {
 	const struct kith_directory *d = s->host.directory;
 
-	if (d->alone.has_news)
+	if (d->alone.has_news || d->families.has_news)
 		return s->t.now;
 	if (is_behind(s))
 		return d->followed_until;

@@ -48,9 +48,11 @@ static bool is_first_of_host(const struct kith_member *m, uint8_t i)
 bool kith_dns_put_addrs(struct kith_dns_answer *a, enum kith_dns_section section, size_t owner,
 			const struct kith_member *m, enum kith_dns_type type)
 {
+	const uint8_t omitted = kith_families_omitted(a->directory, m);
+
 	for (uint8_t i = 0; i < m->addr_count; i++)
-		if (kith_dns_fits(&m->addrs[i], type) && is_first_of_host(m, i) &&
-		    !kith_dns_put_addr(a, section, owner, &m->addrs[i]))
+		if (m->addrs[i].family != omitted && kith_dns_fits(&m->addrs[i], type) &&
+		    is_first_of_host(m, i) && !kith_dns_put_addr(a, section, owner, &m->addrs[i]))
 			return false;
 	return true;
 }

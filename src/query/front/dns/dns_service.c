@@ -70,7 +70,8 @@ static bool resolve(const struct kith_dns_answer *a, struct kith_bytes host, enu
 		return kith_dns_fits(addr, type);
 	}
 	m = meaning.kind == KITH_DNS_NODE ? kith_dns_member(a, meaning.name, meaning.zone) : NULL;
-	return m != NULL && member_addr(m, type, addr);
+	return m != NULL && member_addr(m, type, addr) &&
+	       addr->family != kith_families_omitted(a->directory, m);
 }
 
 /* The first address of the type's family: one share of the work for one instance. */

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: ISC */
+#include "daemon/path_tests.h"
+
+#include "daemon/daemon.h"
+#include "host/clock.h"
+#include "host/sockaddr.h"
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <unistd.h>
+
+static const double timeout_s = 3.5; /* the kernel repeats a SYN after 1 s and 3 s, or sooner */
+
+static bool fill(struct kith_daemon *d, struct kith_kept_batch *batch)
+{
+	uint8_t entry[KITH_PATH_ENTRY_BYTES];
+
+	for (struct kith_link *cursor = NULL; kith_families_entry(&d->directory, &cursor, entry);)
+		if (!kith_kept_add(batch, (struct kith_bytes){entry, sizeof(entry)}))
+			return false;
+	return true;
+}
+
+static bool restore(struct kith_daemon *d, struct kith_bytes entry)
+{
+	return kith_families_restore(&d->directory, entry);
+}
+
+static const struct kith_stored_kind kind = {.name = KITH_STATE_FAMILIES,
+					     .first_line = "kith-families 1\n",
+					     .fill = fill,
+					     .restore = restore};
+
+void kith_path_tests_configure(struct kith_daemon *d)
+{
+	kith_families_configure(&d->directory,
+				kith_conf_number(d->conf, KITH_OPTION_ANSWERS_FAMILIES) == 0);
+}
+
+/* New tests replace an unreadable file within seconds, so it does not prevent a start. */
+void kith_path_tests_restore(struct kith_daemon *d)
+{
+	struct kith_report why = {0};
+
+	if (kith_stored_restore(d, &kind, &why) != KITH_FILE_OK)
+		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&why)));
+	kith_report_clear(&why);
+	kith_path_tests_configure(d);
+}
+
+static void hang_up(struct ev_loop *loop, ev_io *dial)
+{
+	if (!ev_is_active(dial))
+		return;
+	ev_io_stop(loop, dial);
+	close(dial->fd);
+}
+
+static void release(struct kith_running_test *r)
+{
+	struct ev_loop *loop = r->daemon->host.loop;
+
+	hang_up(loop, &r->dials[0]);
+	hang_up(loop, &r->dials[1]);
+	ev_timer_stop(loop, &r->timeout);
+	r->daemon = NULL;
+}
+
+static void finish(struct kith_running_test *r)
+{
+	struct kith_daemon *d = r->daemon;
+	const int omitted = kith_families_conclude(&d->directory, kith_clock_now(), &r->test);
+	const struct kith_member *m = kith_directory_find_member(&d->directory, &r->test.mid);
+
+	if (omitted > 0)
+		kith_log(d->host.log, FAMILY_OMITTED, kith_f_text("node", m->name),
+			 kith_f_addr("addr", &r->test.to[r->test.to[1].family == omitted]));
+	else if (omitted == 0)
+		kith_log(d->host.log, FAMILY_RESTORED, kith_f_text("node", m->name),
+			 kith_f_number("port", r->test.to[0].port));
+	release(r);
+}
+
+static void on_dial(struct ev_loop *loop, ev_io *dial, int events)
+{
+	struct kith_running_test *r = dial->data;
+	int error = EIO;
+
+	(void)events;
+	(void)getsockopt(dial->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
+	if (error == 0 || error == ECONNREFUSED)
+		r->test.results[dial - r->dials] =
+			error == 0 ? KITH_DIAL_ACCEPTED : KITH_DIAL_REFUSED;
+	hang_up(loop, dial);
+	if (!ev_is_active(&r->dials[0]) && !ev_is_active(&r->dials[1]))
+		finish(r);
+}
+
+static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	finish(timer->data);
+}
+
+/* The kernel chooses the source, as it does for a client. Returns false without a descriptor. */
+static bool dial(struct kith_running_test *r, int i)
+{
+	static const struct linger reset = {.l_onoff = 1};
+	struct sockaddr_storage to;
+	const socklen_t len = kith_sockaddr_write(&r->test.to[i], &to);
+	const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return errno == EAFNOSUPPORT;
+	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_QUICKACK, 0);
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	if (connect(fd, (struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS) {
+		close(fd);
+		return true;
+	}
+	ev_io_init(&r->dials[i], on_dial, fd, EV_WRITE);
+	ev_set_priority(&r->dials[i], 1); /* after a pause of kithd, it precedes the timeout */
+	r->dials[i].data = r;
+	ev_io_start(r->daemon->host.loop, &r->dials[i]);
+	return true;
+}
+
+static void start(struct kith_daemon *d, struct kith_running_test *r)
+{
+	r->daemon = d;
+	if (!dial(r, 0) || !dial(r, 1))
+		hang_up(d->host.loop, &r->dials[0]); /* half a test would blame one family */
+	ev_timer_init(&r->timeout, on_timeout, timeout_s, 0.);
+	r->timeout.data = r;
+	ev_timer_start(d->host.loop, &r->timeout);
+}
+
+kith_us kith_path_tests_turn(struct kith_daemon *d)
+{
+	const struct kith_families *families = &d->directory.families;
+	struct kith_path_tests *all = &d->path_tests;
+
+	if (all->stored_revision != families->revision)
+		kith_stored_save(d, &all->file, &kind);
+	all->stored_revision = families->revision;
+	for (struct kith_running_test *r = all->slots; r < all->slots + KITH_PATH_TESTS_MAX; r++) {
+		if (r->daemon != NULL)
+			continue;
+		if (!kith_families_next(&d->directory, d->app.t.now, &r->test))
+			return kith_families_deadline(families);
+		start(d, r);
+	}
+	return KITH_NEVER; /* the end of a test wakes the loop */
+}
+
+void kith_path_tests_stop(struct kith_daemon *d)
+{
+	for (int i = 0; i < KITH_PATH_TESTS_MAX; i++)
+		if (d->path_tests.slots[i].daemon != NULL)
+			release(&d->path_tests.slots[i]);
+}
