@@ -84,12 +84,9 @@ AS_CASE([$ac_cv_search_ev_run], ["none required"], [EV_LIBS=], [EV_LIBS=$ac_cv_s
 LIBS=$kith_save_LIBS
 AC_SUBST([EV_LIBS])
 
-AC_ARG_WITH([c-ares],
-	[AS_HELP_STRING([--without-c-ares], [kithd takes seeds as addresses only, no host names])],
-	[], [with_c_ares=yes])
-AS_IF([test "x$with_c_ares" != xno],
-	[KITH_NEED_PKG([CARES], [libcares], [1.16], [libc-ares-dev], [c-ares])])
-AM_CONDITIONAL([HAVE_CARES], [test "x$with_c_ares" != xno])
+dnl kithd reads SRV records with the C library's resolver.
+AC_CHECK_LIB([resolv], [ns_initparse], [AC_SUBST([RESOLV_LIBS], [-lresolv])])
+AC_ARG_WITH([c-ares], [AS_HELP_STRING([--without-c-ares], [ignored: kithd does not use c-ares])])
 AC_ARG_WITH([dns],
 	[AS_HELP_STRING([--without-dns], [kithd answers no DNS])],
 	[], [with_dns=yes])
@@ -268,7 +265,6 @@ AC_MSG_NOTICE([
 	libsodium     $kith_sodium
 	msgpack-c     $kith_msgpack
 	libev         ${EV_LIBS:-in libc}
-	c-ares        $with_c_ares
 	DNS           $with_dns
 	NSS           $with_nss
 	HTTP          $with_http

@@ -18,7 +18,7 @@ builds() { # NAME ARGUMENT...
 		make -j$((3 * jobs)) check-tiers TIERS=slow ONLY='cli daemon'
 }
 
-check "without c-ares, DNS, curl, optimisation and hardening" builds plain \
-	--without-c-ares --without-dns --without-curl --disable-hardening CFLAGS=-O0
+check "without DNS, curl, optimisation and hardening" builds plain \
+	--without-dns --without-curl --disable-hardening CFLAGS=-O0
 check "with static libraries, optimised for size" builds static --enable-static CFLAGS=-Os
 done_testing

@@ -18,7 +18,7 @@
 # packages.sh advise PACKAGE...: prints the command that installs these Debian packages on this system.
 # packages.sh libraries: prints the Debian packages of the libraries.
 
-libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libc-ares-dev libldns-dev
+libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
 build="autoconf automake libtool make gcc pkg-config $libraries"
 deb="build-essential debhelper git"
@@ -41,7 +41,6 @@ pkg-config            pkgconf-pkg-config   pkgconf            pkgconf
 libsodium-dev         libsodium-devel      libsodium-dev      libsodium
 libmsgpack-dev        msgpack-devel        msgpack-c-dev      msgpack-c
 libev-dev             libev-devel          libev-dev          libev
-libc-ares-dev         c-ares-devel         c-ares-dev         c-ares
 libldns-dev           ldns-devel           ldns-dev           ldns
 libmicrohttpd-dev     libmicrohttpd-devel  libmicrohttpd-dev  libmicrohttpd
 libjansson-dev        jansson-devel        jansson-dev        jansson

@@ -45,7 +45,6 @@ check "apt knows the source packages" apt update
 library libsodium install with_autotools CFLAGS=-O2 # at -O0, hashing a passphrase takes 8 s
 library libev install with_autotools
 library jansson install with_autotools
-library c-ares install with_cmake -DCARES_BUILD_TOOLS=OFF
 library cmocka install with_cmake -DWITH_EXAMPLES=OFF
 library msgpack-c install with_cmake -DMSGPACK_BUILD_TESTS=OFF -DMSGPACK_BUILD_EXAMPLES=OFF
 library libmicrohttpd install with_autotools --disable-https --disable-doc --disable-examples

@@ -3,7 +3,7 @@
 # kithd: everything but main.c is an archive, which the unit tests link too.
 
 noinst_LTLIBRARIES += libkith_daemon.la
-libkith_daemon_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE $(CARES_CFLAGS) $(MICROHTTPD_CFLAGS) \
+libkith_daemon_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE $(MICROHTTPD_CFLAGS) \
 	-DKITH_CONFIG_DIR='"$(sysconfdir)/kith"' -DKITH_STATE_DIR='"$(localstatedir)/lib/kith"' \
 	-DKITH_RUN_DIR='"$(runstatedir)/kith"' \
 	-DKITH_CHECK_PROGRAM='"$(pkglibexecdir)/kith-check"'
@@ -82,7 +82,10 @@ libkith_daemon_la_SOURCES = \
 	%D%/net/refused.h \
 	%D%/net/own_names.c \
 	%D%/net/own_names.h \
+	%D%/net/resolve.c \
 	%D%/net/resolve.h \
+	%D%/net/resolve_find.c \
+	%D%/net/resolve_find.h \
 	%D%/net/transport.c \
 	%D%/net/transport.h \
 	%D%/limits.c \
@@ -144,15 +147,10 @@ libkith_daemon_la_SOURCES += %D%/checks/check_http.c
 else
 libkith_daemon_la_SOURCES += %D%/checks/check_http_none.c
 endif
-if HAVE_CARES
-libkith_daemon_la_SOURCES += %D%/net/resolve.c
-else
-libkith_daemon_la_SOURCES += %D%/net/resolve_none.c
-endif
 
 daemon_libs = libkith_daemon.la libkith_host.la libkith_nss.la \
 	libkith_files.la $(dns_libs) $(http_libs) libkith_query.la libkith_json.la libkith.la \
-	libkith_base.la $(EV_LIBS) $(CARES_LIBS) $(MICROHTTPD_LIBS) $(MSGPACK_LIBS) $(PTHREAD_LIBS)
+	libkith_base.la $(EV_LIBS) $(RESOLV_LIBS) $(MICROHTTPD_LIBS) $(MSGPACK_LIBS) $(PTHREAD_LIBS)
 
 sbin_PROGRAMS += kithd
 kithd_SOURCES = %D%/main.c

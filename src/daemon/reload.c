@@ -108,8 +108,6 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 	kith_dns_reload(d->dns, d->conf);
 	if (kith_conf_number(d->conf, KITH_OPTION_CHAOS_ALLOW) == 0)
 		kith_drill_end(d, "chaos.allow is off");
-	if (d->resolver != NULL)
-		kith_resolver_reload(d->resolver);
 	kith_reload_seeds(&list, &d->id, d->conf);
 	kith_addresses_set_seeds(d, &list);
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "host/lookup.h"
+#include "base/addr.h"
+#include "host/clock.h"
 #include "host/sockaddr.h"
 #include "host/thread.h"
 #include <errno.h>
@@ -13,51 +15,97 @@
 struct lookup {
 	int fd; /* owned */
 	uint16_t port;
-	char host[KITH_SEED_TEXT_MAX + 1];
+	kith_find_f *find;
 	struct kith_lookup_answer answer;
+	char host[];
 };
 
-static void resolve(const char *host, uint16_t port, struct kith_lookup_answer *answer)
+size_t kith_lookup_slot(size_t index, size_t size)
+{
+	size_t draw;
+
+	if (index < size)
+		return index;
+	kith_clock_entropy((uint8_t *)&draw, sizeof draw);
+	return draw % (index + 1);
+}
+
+void kith_lookup_add(struct kith_lookup_answer *answer, struct kith_addr addr)
+{
+	size_t at;
+
+	if (!kith_addr_is_usable(&addr))
+		return;
+	at = kith_lookup_slot(answer->found++, KITH_RESOLVED_MAX);
+	if (at < KITH_RESOLVED_MAX)
+		answer->addrs[at] = addr;
+	if (answer->count < KITH_RESOLVED_MAX)
+		answer->count++;
+}
+
+void kith_lookup_explain(struct kith_lookup_answer *answer, const char *why)
+{
+	snprintf(answer->why, sizeof answer->why, "%s", why);
+}
+
+static void add_family(struct kith_lookup_answer *answer, const struct addrinfo *list, int family,
+		       uint16_t port)
+{
+	for (const struct addrinfo *i = list; i != NULL; i = i->ai_next) {
+		struct sockaddr_storage raw = {0};
+		struct kith_addr addr;
+
+		if (i->ai_family != family)
+			continue;
+		memcpy(&raw, i->ai_addr, i->ai_addrlen);
+		addr = kith_sockaddr_read(&raw);
+		addr.port = port;
+		kith_lookup_add(answer, addr);
+	}
+}
+
+void kith_lookup_host(const char *host, uint16_t port, struct kith_lookup_answer *answer)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *list;
-	const int error = getaddrinfo(host, NULL, &hints, &list);
+	int error;
 
+	errno = 0;
+	error = getaddrinfo(host, NULL, &hints, &list);
 	if (error != 0) {
-		snprintf(answer->why, sizeof answer->why, "%s", gai_strerror(error));
+		answer->is_shortage = error == EAI_MEMORY || errno == EMFILE || errno == ENFILE;
+		kith_lookup_explain(answer, gai_strerror(error));
 		return;
 	}
-	for (struct addrinfo *i = list; i != NULL && answer->count < KITH_RESOLVED_MAX;
-	     i = i->ai_next) {
-		struct sockaddr_storage addr = {0};
-
-		memcpy(&addr, i->ai_addr, i->ai_addrlen);
-		answer->addrs[answer->count] = kith_sockaddr_read(&addr);
-		answer->addrs[answer->count++].port = port;
-	}
+	add_family(answer, list, AF_INET, port);
+	add_family(answer, list, AF_INET6, port);
 	freeaddrinfo(list);
+	if (answer->count == 0)
+		kith_lookup_explain(answer, "the name has no usable address");
 }
 
 static void *run(void *ctx)
 {
 	struct lookup *l = ctx;
 
-	resolve(l->host, l->port, &l->answer);
+	l->find(l->host, l->port, &l->answer);
 	(void)send(l->fd, &l->answer, sizeof l->answer, MSG_NOSIGNAL);
 	close(l->fd);
 	free(l);
 	return NULL;
 }
 
-int kith_lookup_start(int fd, const char *host, uint16_t port, uint64_t ticket)
+int kith_lookup_start(int fd, kith_find_f *find, const char *host, uint16_t port, uint64_t ticket)
 {
-	struct lookup *l = calloc(1, sizeof *l);
+	const size_t size = strlen(host) + 1;
+	struct lookup *l = calloc(1, sizeof *l + size);
 	pthread_t thread;
 	int error = EMFILE;
 
 	if (l == NULL)
 		return ENOMEM;
-	snprintf(l->host, sizeof l->host, "%s", host);
+	memcpy(l->host, host, size);
+	l->find = find;
 	l->port = port;
 	l->answer.ticket = ticket;
 	l->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * host/lookup.h: resolves host names with getaddrinfo(), without blocking the agent.
+ * host/lookup.h: resolves host names with getaddrinfo(), without blocking the event loop.
  *
  * Each lookup is a detached thread that sends its answer to a socket pair. It shares no memory
- * with the agent, so closing the agent never waits for a name server.
+ * with its caller, so a shutdown never waits for a name server.
  */
 #ifndef KITH_HOST_LOOKUP_H
 #define KITH_HOST_LOOKUP_H
@@ -13,11 +13,23 @@
 struct kith_lookup_answer {
 	uint64_t ticket;
 	size_t count;
+	size_t found; /* addrs is a random sample of a longer answer */
 	struct kith_addr addrs[KITH_RESOLVED_MAX];
-	char why[128]; /* if count is 0 */
+	char why[128];	  /* if count is 0 */
+	bool is_shortage; /* of descriptors or memory, so the name may well exist */
 };
 
+/* Fills in the answer. It runs in the lookup's thread, and may block. */
+typedef void kith_find_f(const char *host, uint16_t port, struct kith_lookup_answer *answer);
+
+/* Finds the usable addresses of a host name. IPv4 comes first unless the answer is a sample. */
+kith_find_f kith_lookup_host;
+/* Returns the slot of item number `index` in a random sample; `size` or more leaves it out. */
+size_t kith_lookup_slot(size_t index, size_t size);
+void kith_lookup_add(struct kith_lookup_answer *answer, struct kith_addr addr);
+void kith_lookup_explain(struct kith_lookup_answer *answer, const char *why);
+
 /* Starts a lookup that answers through a copy of fd. Returns 0 or an errno value. */
-int kith_lookup_start(int fd, const char *host, uint16_t port, uint64_t ticket);
+int kith_lookup_start(int fd, kith_find_f *find, const char *host, uint16_t port, uint64_t ticket);
 
 #endif

@@ -212,8 +212,8 @@ def main():
              a_host_name_without_an_answer_outlasts_no_client,
              only_instances_in_the_answer_are_called_named, a_full_answer_over_tcp_is_not_truncated,
              a_silent_name_server_blocks_nothing])
-    elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
-        print("1..0 # SKIP by design: kithd is built without DNS, HTTP or c-ares")
+    elif re.search(b"no (DNS|HTTP)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
+        print("1..0 # SKIP by design: kithd is built without DNS or HTTP")
     elif not all(map(shutil.which, ["dnsmasq", "dig", "ip", "unshare"])):
         print("1..0 # SKIP one of dnsmasq, dig, ip and unshare is missing")
     elif subprocess.call([*UNSHARE, "true"]):

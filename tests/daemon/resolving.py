@@ -13,6 +13,7 @@ import os
 import pathlib
 import platform
 import re
+import resource
 import shutil
 import signal
 import socket
@@ -28,10 +29,13 @@ from dns_hosts import UNSHARE
 from interop import BUILD, PATIENCE_S, Daemon, until
 
 CLONE_NEWNS = 0x20000
+PROGRAM = next(filter(os.path.exists, [f"{BUILD}/.libs/kithd", f"{BUILD}/kithd"]))
+IS_GLIBC = b"GLIBC_" in pathlib.Path(PROGRAM).read_bytes()
 HAS_NSS = os.path.exists(f"{BUILD}/.libs/libnss_kith.so.2") and not os.environ.get("SANITIZER")
 MANUAL = pathlib.Path(os.environ["top_srcdir"], "man/kith-dns.7").read_text()
 # Each way is a line of nsswitch.conf and a name server.
 DIRECT = ("hosts: dns", "10.9.0.1")
+PLAIN = ("hosts: files dns", "127.0.0.1")
 NSS = (re.search("^hosts:.*", MANUAL, re.M)[0], "127.0.0.1")
 WAYS = [DIRECT, NSS] if HAS_NSS else [DIRECT]
 # Without this flag, glibc before 2.33 keeps the first source that it has asked for IPv4 addresses.
@@ -41,6 +45,7 @@ NETWORK = """link set lo up
 link add lan up type bridge
 addr add 10.9.0.1/24 dev lan
 addr add fd09::1/64 dev lan nodad
+addr add fe80::53/64 dev lan nodad
 neighbour add 10.9.0.66 lladdr 02:00:00:00:00:66 dev lan
 """
 
@@ -64,6 +69,11 @@ class World:
                  "--host-record=db.test,slow.test,192.0.2.1,2001:db8::1",
                  "--host-record=pool.test,192.0.2.2", "--host-record=pool.test,192.0.2.3",
                  "--host-record=seed.test,127.0.0.7", "--host-record=seed.test.svc.test,127.0.0.8",
+                 "--listen-address=fe80::53", "--server=/dead.test/10.9.0.66",
+                 *(f"--host-record=t{i}.test,127.0.1.{i}" for i in range(1, 13)),
+                 *(f"--srv-host=_many._udp.test,t{i}.test,1" for i in range(1, 13)),
+                 *(f"--srv-host=_some._udp.test,{i}.dead.test,1" for i in range(7)),
+                 "--srv-host=_some._udp.test,seed.test,2", "--host-record=self.test,10.9.0.1",
                  "--srv-host=_kith._udp.seeds.svc.test,seed.test,1"], stderr=log)
         stack.callback(self.dnsmasq.kill)
         until(lambda: self.queries("started"))
@@ -99,6 +109,18 @@ class World:
 
     def register(self, name, *addrs, **fields):
         self.kithd.register(name, addrs=addrs, **fields)
+
+    def restart(self, way, **environment):
+        """The new kithd shares this process's /etc."""
+        self.use(way)
+        self.kithd.restart(**environment)
+
+    def check_tcp(self, name, target):
+        self.kith("register", f"{name}:80", "--check-tcp", target, "--check-interval", "1s",
+                  "--check-timeout", "4s")
+
+    def threads(self):
+        return len(os.listdir(f"/proc/{self.kithd.process.pid}/task"))
 
     def counter(self, name):
         return self.kithd.json("/kith/v1/stats")["stats"]["dns"][name]
@@ -275,6 +297,82 @@ def a_slow_or_stopped_kithd_keeps_its_names_from_the_name_server(w):
     assert w.queries(r"query.*kith\.internal") == 0
 
 
+def a_link_local_name_server_answers(w):
+    w.restart(("hosts: files dns", "127.0.0.9"))
+    assert "127.0.0.7" not in w.kith("join", "seed.test:1", code=6)
+    w.resolv.write_text("nameserver fe80::53%lan\n")
+    for name in "seed.test:1", "_kith._udp.seeds.svc.test":
+        until(lambda: "127.0.0.7:1" in w.kith("join", name, code=6))
+
+
+def long_answers_are_sampled(w):
+    def join(name):
+        seen.add(json.loads(w.kith("join", name, "--json", code=6))["seeds"][0]["addr"])
+
+    w.restart(PLAIN)
+    w.hosts.write_text("".join(f"127.0.1.{i} fixed.test\n" for i in range(1, 41)))
+    seen = set()
+    until(lambda: join("fixed.test:1") or any(f"127.0.1.{i}:1" in seen for i in range(33, 41)))
+    until(lambda: join("_many._udp.test") or all(w.queries(rf"\] t{i}.test") for i in range(1, 13)))
+
+
+def localhost_needs_no_hosts_file(w):
+    w.restart(("hosts: files", "127.0.0.9"))
+    with socket.create_server(("127.0.0.1", 8081)):
+        w.check_tcp("local", "localhost:8081")
+        w.kith("wait", "service local>=1")
+    w.kith("deregister", "local")
+
+
+def a_silent_first_name_server_fails_no_check(w):
+    w.restart(("hosts: files dns", "10.9.0.66\nnameserver 127.0.0.1"))
+    w.check_tcp("second", "self.test:53")
+    w.kith("wait", "service second>=1")
+    w.kith("deregister", "second")
+
+
+def dead_names_end_before_a_join_does(w):
+    w.restart(PLAIN)
+    dead, some = json.loads(w.kith("join", "x.dead.test", "_some._udp.test", "--json", code=6))["seeds"]
+    assert (dead["result"], some["addr"]) == ("unresolved", "127.0.0.7:2"), (dead, some)
+
+
+def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
+    w.restart(NSS)
+    w.register("inner", "10.9.0.1")
+    w.check_tcp("outer", "inner.service.kith.internal:53")
+    w.kith("wait", "service outer>=1")
+    seeds = json.loads(w.kith("join", "seed.test:2", "seed.test:3", "a.node.kith.internal:4", "--json",
+                              code=6))["seeds"]
+    assert [seed["addr"] for seed in seeds] == ["127.0.0.7:2", "127.0.0.7:3", "127.0.0.1:4"], seeds
+    w.kithd.process.terminate()
+    assert w.kithd.process.wait(PATIENCE_S) == 0
+    w.kithd.start()
+    assert w.health("outer") == "passing", "the last check before the stop failed"
+    w.kith("deregister", "outer")
+
+
+def hung_lookups_delay_no_other_name_and_no_stop(w):
+    os.mkfifo(w.home / "aliases")  # glibc opens this file for a name without a dot
+    w.kith("deregister", "bytcp")
+    w.restart(PLAIN, HOSTALIASES=str(w.home / "aliases"))
+    idle = w.threads()
+    for i in range(40):
+        w.check_tcp(f"hung{i}", f"hung{i % 20}:{i + 1}")
+    w.check_tcp("sound", "self.test:53")
+    w.kith("wait", "service sound>=1")
+    until(lambda: w.kith("services", "--all", "--plain").count("no connection within 4") == 40)
+    until(lambda: w.threads() == idle + 20)
+    if "--long" in sys.argv:
+        said = subprocess.getoutput(f"{BUILD}/kith --socket {w.home}/kithd.sock join hung0 --timeout 50s")
+        assert "resolver does not answer" in said, said
+    resource.prlimit(w.kithd.process.pid, resource.RLIMIT_NOFILE, (160, 160))  # room for 20 lookups
+    until(lambda: "check.skipped" in w.kithd.log())
+    assert w.health("sound") == "passing"
+    w.kithd.process.terminate()
+    assert w.kithd.process.wait(PATIENCE_S) == 0
+
+
 def run(cases):
     failed = False
     with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
@@ -289,7 +387,11 @@ def run(cases):
                 failed = True
     if not HAS_NSS:
         print(f"ok {len(cases) + 1} - libnss_kith # SKIP by design: python cannot load this build's module")
-    print(f"1..{len(cases) + (not HAS_NSS)}")
+    count = len(cases) + (not HAS_NSS)
+    if not IS_GLIBC:
+        count += 1
+        print(f"ok {count} - hung lookups # SKIP by design: only glibc can be made to hang")
+    print(f"1..{count}")
     sys.exit(failed)
 
 
@@ -303,9 +405,13 @@ def main():
              *[an_unread_query_survives_the_idle_time] * ("--long" in sys.argv),
              an_srv_seed_follows_the_search_list_and_its_target_does_not, seed_names_are_never_cached,
              checks_follow_a_name_past_a_silent_address,
-             *[a_slow_or_stopped_kithd_keeps_its_names_from_the_name_server] * HAS_NSS])
-    elif re.search(b"no (DNS|HTTP|resolver)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
-        print("1..0 # SKIP by design: kithd is built without DNS, HTTP or c-ares")
+             *[a_slow_or_stopped_kithd_keeps_its_names_from_the_name_server] * HAS_NSS,
+             a_link_local_name_server_answers, long_answers_are_sampled, localhost_needs_no_hosts_file,
+             a_silent_first_name_server_fails_no_check, dead_names_end_before_a_join_does,
+             *[seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd] * HAS_NSS,
+             *[hung_lookups_delay_no_other_name_and_no_stop] * IS_GLIBC])
+    elif re.search(b"no (DNS|HTTP)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
+        print("1..0 # SKIP by design: kithd is built without DNS or HTTP")
     elif not os.path.exists(f"{BUILD}/kith-check"):
         print("1..0 # SKIP by design: kith-check is not built")
     elif not all(map(shutil.which, ["dnsmasq", "ip", "unshare"])) or subprocess.call([*UNSHARE, "true"]):
@@ -313,7 +419,7 @@ def main():
     else:
         paths = filter(None, [f"{BUILD}/.libs", os.environ.get("LD_LIBRARY_PATH")])
         os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv, "--inside"],
-                   {**os.environ, "LD_LIBRARY_PATH": ":".join(paths)})
+                   {**os.environ, "LD_LIBRARY_PATH": ":".join(paths), "RESOLV_MULTI": "on"})
 
 
 if __name__ == "__main__":

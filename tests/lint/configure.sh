@@ -35,7 +35,7 @@ check "configure stops" stops PKG_CONFIG="$tmp/old" ac_cv_header_ev_h=no ac_cv_h
 for package in libsodium-dev libmsgpack-dev libev-dev uthash-dev; do
 	check "it names $package" says "was not found; install it ($(advice $package))."
 done
-for pair in libc-ares-dev:c-ares libldns-dev:dns libjansson-dev:http libcurl4-openssl-dev:curl; do
+for pair in libldns-dev:dns libjansson-dev:http libcurl4-openssl-dev:curl; do
 	check "it names ${pair%:*} and its switch" says \
 		"was not found; install it ($(advice "${pair%:*}")), or configure with --without-${pair#*:}."
 done

@@ -91,13 +91,13 @@ headers_of() {
 	files) echo '*' uthash.h ;;
 	fetch) echo '*' 'curl/*' 'openssl/*' ;;
 	client | nss | host | agent) echo '*' ;;
-	daemon) echo '*' ev.h microhttpd.h ares.h uthash.h ;;
+	daemon) echo '*' ev.h microhttpd.h uthash.h ;;
 	cli) echo '*' msgpack.h 'msgpack/*.h' sodium.h uthash.h ;;
 	# sodium.h: its primitives are what the clear-text seal replaces.
 	sim) echo '*' sodium.h uthash.h ;;
 	esac
 }
-foreign_headers="sodium* msgpack* ldns/* jansson* ev.h microhttpd* ares* uthash.h curl/* openssl/*"
+foreign_headers="sodium* msgpack* ldns/* jansson* ev.h microhttpd* uthash.h curl/* openssl/*"
 
 # Symbols from outside, as one extended regular expression. What the compiler itself calls is in
 # `quiet`: stack protector, FORTIFY's twins, clang's bcmp for a memcmp that asks for equality, failed

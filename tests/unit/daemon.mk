@@ -2,7 +2,7 @@
 
 daemon_test_ldadd = libkith_daemon.la libkith_host.la libkith_nss.la \
 	libkith_files.la $(dns_libs) libkith_query.la libkith_json.la $(LDADD) \
-	$(EV_LIBS) $(CARES_LIBS) $(PTHREAD_LIBS)
+	$(EV_LIBS) $(RESOLV_LIBS) $(PTHREAD_LIBS)
 
 if HAVE_DNS
 unit_tests += %D%/daemon/net/test_daemon_dns_rate

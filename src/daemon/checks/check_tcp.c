@@ -149,8 +149,8 @@ static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addr
 
 	if (job == NULL)
 		return; /* it took too long */
-	if (count == 0 && kith_lacks_descriptors()) {
-		kith_job_skip(job, strerror(EMFILE));
+	if (why == kith_resolver_shortage || (count == 0 && kith_lacks_descriptors())) {
+		kith_job_skip(job, kith_resolver_shortage);
 		return;
 	}
 	job->addr_count = (uint32_t)(count < KITH_JOB_ADDRS ? count : KITH_JOB_ADDRS);

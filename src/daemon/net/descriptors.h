@@ -17,7 +17,8 @@ enum kith_fd_share {
 	KITH_FDS_HTTP_APPS = 16, /* for applications, and again for readers */
 	KITH_FDS_DNS_TCP = 16,	 /* for idle connections, and again for waiting ones */
 	KITH_FDS_DNS_FORWARD = 8,
-	KITH_FDS_DNS_REPEATS = 16
+	KITH_FDS_DNS_REPEATS = 16,
+	KITH_FDS_LOOKUPS = 8 /* names that one resolver looks up at a time */
 };
 
 _Static_assert(1024 / KITH_FDS_HTTP + 2 * 1024 / KITH_FDS_HTTP_APPS + 2 * 1024 / KITH_FDS_DNS_TCP +

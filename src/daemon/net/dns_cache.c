@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "daemon/net/resolve.h"
 #include "host/clock.h"
+#include "host/lookup.h"
 #include "query/front/dns/dns_forward.h"
 
 #include <ev.h>
@@ -38,8 +39,7 @@ struct forwarded {
 	struct kith_dns_name name;
 	struct query queries[FAMILIES];
 	unsigned pending; /* queries */
-	uint32_t found;	  /* addrs is a random sample of a longer answer */
-	struct kith_addr addrs[KITH_RESOLVED_MAX];
+	struct kith_lookup_answer result;
 };
 
 struct entry {
@@ -115,22 +115,9 @@ static void ask_system(const struct entry *e)
 static void on_addr(void *ctx, struct kith_addr addr)
 {
 	struct forwarded *f = ctx;
-	uint32_t at = f->found;
 
 	addr.port = ANY_PORT;
-	if (!kith_addr_is_usable(&addr))
-		return;
-	if (++f->found > KITH_RESOLVED_MAX) {
-		kith_clock_entropy((uint8_t *)&at, sizeof(at));
-		at %= f->found;
-	}
-	if (at < KITH_RESOLVED_MAX)
-		f->addrs[at] = addr;
-}
-
-static size_t addr_count(const struct forwarded *f)
-{
-	return f->found < KITH_RESOLVED_MAX ? f->found : KITH_RESOLVED_MAX;
+	kith_lookup_add(&f->result, addr);
 }
 
 /* Returns true if the query is to be repeated. Each fallback is tried once. */
@@ -152,19 +139,19 @@ static void on_forwarded(void *ctx, struct kith_bytes answer)
 	struct query *q = ctx;
 	struct entry *e = q->entry;
 	struct forwarded *f = &e->forwarded;
-	const uint32_t found_before = f->found;
+	const size_t found_before = f->result.found;
 
 	if (e->cache->is_ending)
 		return;
 	kith_dns_upstream_addrs(answer, on_addr, f);
-	q->is_due = f->found == found_before && fall_back(q, answer);
+	q->is_due = f->result.found == found_before && fall_back(q, answer);
 	if (q->is_due || --f->pending > 0) {
 		ev_feed_event(e->cache->loop, &e->step, EV_TIMER);
 		return;
 	}
 	(void)ev_clear_pending(e->cache->loop, &e->step);
-	if (f->found > 0)
-		on_resolved(e->cache, e->index, f->addrs, addr_count(f), "");
+	if (f->result.found > 0)
+		on_resolved(e->cache, e->index, f->result.addrs, f->result.count, "");
 	else
 		ask_system(e);
 }
@@ -200,7 +187,7 @@ static void on_step(struct ev_loop *loop, ev_timer *timer, int events)
 	for (size_t i = 0; i < FAMILIES; i++)
 		if (e->forwarded.queries[i].is_due)
 			ask_forwarder(&e->forwarded.queries[i]);
-	if (e->forwarded.found > 0 && ev_is_active(&e->wait))
+	if (e->forwarded.result.found > 0 && ev_is_active(&e->wait))
 		e->cache->on_settled(e->cache->ctx);
 }
 
@@ -298,8 +285,8 @@ struct kith_dns_lookup kith_dns_cache_lookup(void *ctx, struct kith_bytes host)
 		.count = e->count,
 		.is_pending = ev_is_active(&e->wait) && !e->is_slow,
 		.is_slow = ev_is_active(&e->wait) && e->is_slow,
-		.early = e->forwarded.addrs,
-		.early_count = e->forwarded.pending > 0 ? addr_count(&e->forwarded) : 0,
+		.early = e->forwarded.result.addrs,
+		.early_count = e->forwarded.pending > 0 ? e->forwarded.result.count : 0,
 	};
 }
 
@@ -307,8 +294,6 @@ void kith_dns_cache_expire(struct kith_dns_cache *cache)
 {
 	for (size_t i = 0; i < cache->count; i++)
 		cache->entries[i]->resolved_at = kith_clock_now() - stale_after;
-	if (cache->resolver != NULL)
-		kith_resolver_reload(cache->resolver);
 }
 
 struct kith_dns_cache *kith_dns_cache_new(struct kith_host *host,

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/net/resolve.h: host names to addresses, by c-ares in the loop, without threads. A name that
- * begins with an underscore is a service (_kith._udp.example.org): its SRV records name hosts and
- * ports, whose addresses are the answer.
+ * daemon/net/resolve.h: runs the lookups of host/lookup.h on libev.
+ *
+ * All questions for one name share a thread, so a slow name delays no other name. The loop keeps
+ * running meanwhile, and can answer libnss_kith for that thread.
  */
 #ifndef KITH_DAEMON_RESOLVE_H
 #define KITH_DAEMON_RESOLVE_H
@@ -12,21 +13,20 @@
 struct ev_loop;
 struct kith_resolver;
 
-/* The answer: addresses with their port, or none and a sentence why. */
+/* Receives the addresses with their ports; `why` explains a count of 0. */
 typedef void (*kith_resolved_f)(void *ctx, uint64_t ticket, const struct kith_addr *addrs,
 				size_t count, const char *why);
 
-/* "c-ares 1.18.1", or "no resolver": kithd was built without c-ares. */
-const char *kith_resolver_version(void);
+/* `why` is this pointer if the fault is kithd's, and says nothing about the name. */
+extern const char kith_resolver_shortage[];
 
-/* NULL: no memory, or this kithd was built without c-ares. */
+/* Returns NULL without memory or descriptors. */
 struct kith_resolver *kith_resolver_new(struct ev_loop *loop);
-/* Questions under way are forgotten without an answer. */
-void kith_resolver_free(struct kith_resolver **r);
-/* Asks for host's addresses. The answer comes exactly once, perhaps before this returns. */
+/* Open questions get no answer. Does not wait for their threads. */
+void kith_resolver_free(struct kith_resolver **resolver);
+/* Asks for a host's addresses, or for those of the SRV targets if the name begins with an
+ * underscore. The answer comes exactly once, perhaps before this returns. */
 void kith_resolver_ask(struct kith_resolver *r, const char *host, uint16_t port,
 		       kith_resolved_f on_resolved, void *ctx, uint64_t ticket);
-/* Rereads the system's settings before the next lookup. A changed resolv.conf needs no call. */
-void kith_resolver_reload(struct kith_resolver *r);
 
 #endif
