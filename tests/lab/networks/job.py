@@ -58,6 +58,12 @@ def command(host, *words):
         raise Wrong(f"{host.name}: kith {' '.join(words)}: {answer}")
 
 
+def has_started(host):
+    if host.process.poll() is not None:
+        raise Wrong(f"kithd on {host.name} does not start")
+    answers.api(host, "/kith/v1/version")
+
+
 def sees(viewer, hosts, state):
     states = {m["name"]: m["state"] for m in answers.api(viewer, "/kith/v1/members")["members"]}
     if others := [host.name for host in hosts if states.get(host.name) != state]:
@@ -92,7 +98,9 @@ class Job:
                 gives = f"{source.lookup.__name__} on {client.name} gives {address} port {port}"
                 name = self.reach(client, address, port)
                 if name not in self.servers or node not in (None, name):
-                    raise Wrong(f"{gives} for {node or 'web'}, which leads to {name}")
+                    is_early = self.network.starts_wrong and (client, node) not in self.settled
+                    fault = Pending if is_early else Wrong
+                    raise fault(f"{gives} for {node or 'web'}, which leads to {name}")
                 if not address.startswith(self.network.prefixes):
                     raise Wrong(f"{gives}, which is outside {self.network.prefixes}")
                 found[name] += "6" if ":" in address else "4"
@@ -153,7 +161,7 @@ class Job:
         for host in self.lab.hosts:
             Server(host, f"exporter {host.name}", self.network.exporter, 9100)
             host.start()
-            until(answers.api, host, "/kith/v1/version", gap_s=0.05)
+            until(has_started, host, gap_s=0.05)
             if self.network.join and host in self.backends:
                 command(host, "join", self.network.join)
         self.all_see_all()

@@ -32,6 +32,7 @@ class Network:
     inner_port: int = 8080  # the web server's port, behind any NAT
     exporter: str = "0.0.0.0"  # the listen address of each member's Prometheus target
     exporter_port: str = "9100"
+    starts_wrong: bool = False  # a new instance appears in the cluster's family, which is dead here
 
     def families(self, client, server):
         return self.gives(client, server) if callable(self.gives) else self.gives
@@ -146,6 +147,12 @@ def firewall_closes_ipv6_gossip(hosts):
 def firewall_closes_ipv6_service(hosts):
     dual_stack(hosts)
     hosts.firewall("meta nfproto ipv6 tcp dport 8080 drop")
+
+
+@network(lambda client, server: "46" if client == server else "6", starts_wrong=True)
+def firewall_closes_ipv4_service(hosts):
+    dual_stack(hosts)
+    hosts.firewall("meta nfproto ipv4 tcp dport 8080 reject with tcp reset")
 
 
 # ---- routers
