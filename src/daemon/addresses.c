@@ -77,10 +77,35 @@ static bool next_service(const void *offers, uint64_t *cursor, struct kith_bytes
 	return true;
 }
 
+static const struct kith_bound *bound(struct kith_daemon *d)
+{
+	if (d->bound_turn != ev_iteration(d->host.loop) + 1)
+		kith_bound_read(&d->bound);
+	d->bound_turn = ev_iteration(d->host.loop) + 1;
+	return &d->bound;
+}
+
+static int missing_family(void *ctx, uint16_t port)
+{
+	return kith_bound_missing_family(bound(ctx), port);
+}
+
+static enum kith_placement place(void *ctx, const struct kith_addr *a)
+{
+	struct kith_daemon *d = ctx;
+	const enum kith_served served = kith_netwatch_serve(d->host.netwatch, *a);
+
+	if (served != KITH_SERVED_NOT)
+		return served == KITH_SERVED ? KITH_PLACED_THERE : KITH_PLACED_AT_HOST;
+	return kith_bound_has(bound(d), a) ? KITH_PLACED_NOWHERE : KITH_PLACED_ELSEWHERE;
+}
+
 void kith_addresses_start(struct kith_daemon *d)
 {
 	struct kith_advertise_inputs in = kith_addresses_inputs(d->conf, &d->listens, d->host.log);
 
+	kith_offers_set_network(d->offering.offers,
+				(struct kith_offers_network){place, missing_family, d});
 	in.next_service = next_service;
 	in.services = d->offering.offers;
 	d->seeder = kith_seeder_new(d->host.node, look_up, d);
@@ -96,6 +121,9 @@ void kith_addresses_stop(struct kith_daemon *d)
 {
 	if (ev_is_active(&d->netlink))
 		ev_io_stop(d->host.loop, &d->netlink);
+	if (d->offering.offers != NULL)
+		kith_offers_set_network(d->offering.offers, (struct kith_offers_network){0});
+	kith_bound_free(&d->bound);
 	kith_netwatch_free(&d->host.netwatch);
 	kith_seeder_free(&d->seeder);
 }

@@ -23,6 +23,7 @@
 #include "daemon/limits.h"
 #include "host/renewal.h"
 #include "daemon/name_file.h"
+#include "daemon/net/bound.h"
 #include "daemon/path_tests.h"
 #include "daemon/network_problems.h"
 #include "daemon/retry_file.h"
@@ -98,6 +99,8 @@ struct kith_daemon {
 	struct kith_checker *checker;
 	struct kith_seeder *seeder;
 	ev_io netlink;
+	struct kith_bound bound;
+	unsigned bound_turn; /* 1 + the turn of the loop that read it */
 	struct kith_own_addrs own_addrs;
 	unsigned own_addrs_turn;              /* the list is valid for this turn of the loop only */
 	struct kith_host_counters counters;

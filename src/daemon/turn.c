@@ -27,8 +27,7 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 	if (kith_events_is_own(&d->host, e))
 		kith_directory_expire(&d->directory);
 	kith_netwatch_event(d->host.netwatch, e);
-	if (e->kind == KITH_EVENT_SERVICE && e->change == KITH_SERVICE_ADDED &&
-	    kith_events_is_own(&d->host, e))
+	if (e->kind == KITH_EVENT_SERVICE && kith_events_is_own(&d->host, e))
 		kith_netwatch_touch(d->host.netwatch); /* its address may decide the choice */
 	if (e->kind == KITH_EVENT_LEAVE_DONE)
 		kith_stop_left(d);

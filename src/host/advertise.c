@@ -194,7 +194,7 @@ static bool next_service(const struct kith_advertise_inputs *in, uint64_t *curso
 	return false;
 }
 
-static bool has_service(const struct kith_advertise_inputs *in, const struct kith_addr *a)
+bool kith_advertise_has_service(const struct kith_advertise_inputs *in, const struct kith_addr *a)
 {
 	char text[KITH_ADDR_TEXT_MAX];
 	struct kith_bytes addrs, host;
@@ -224,7 +224,7 @@ static const struct kith_route *keep_served(const struct kith_routes *r, const s
 		if (route->interface != best->interface || route->source.family != best->source.family ||
 		    route->is_unusable || route->is_expiring ||
 		    !(is_proven || is_older_neighbour(route, best)) ||
-		    !has_service(in, &route->source))
+		    !kith_advertise_has_service(in, &route->source))
 			continue;
 		if (is_proven)
 			return route;

@@ -44,5 +44,7 @@ struct kith_advertise_inputs {
 /* Updates *own, which holds the current addresses or none. They stay if no others can be used.
  * Returns false if descriptors or memory ran out. */
 KITH_MUST_USE bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in);
+/* Returns whether a local service is registered at the address. */
+bool kith_advertise_has_service(const struct kith_advertise_inputs *in, const struct kith_addr *a);
 
 #endif

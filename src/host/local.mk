@@ -18,6 +18,8 @@ libkith_host_la_SOURCES = \
 	%D%/lookup.h \
 	%D%/renewal.c \
 	%D%/renewal.h \
+	%D%/netlink.c \
+	%D%/netlink.h \
 	%D%/netwatch.c \
 	%D%/netwatch.h \
 	%D%/rotation.c \

@@ -24,13 +24,15 @@ struct kith_netwatch {
 	struct kith_seeder *seeder; /* borrowed */
 	struct kith_advertise_inputs inputs;
 	struct kith_advertised own;
-	struct kith_addr last_source; /* of the route to the last connected peer */
-	int netlink_fd;		      /* -1: not available */
-	kith_us due;		      /* the next choice */
-	kith_us settled;	      /* delay_us after the last netlink message */
-	unsigned waits;		      /* choices in a row that were put off */
-	unsigned revision;	      /* see kith_netwatch_revision() */
-	kith_us changed_at;	      /* see kith_netwatch_changed_at() */
+	struct kith_advertised listed; /* `own`, then the addresses that only services use */
+	struct kith_routes local;      /* for is_local(); empty until it is needed */
+	struct kith_addr last_source;  /* of the route to the last connected peer */
+	int netlink_fd;		       /* -1: not available */
+	kith_us due;		       /* the next choice */
+	kith_us settled;	       /* delay_us after the last netlink message */
+	unsigned waits;		       /* choices in a row that were put off */
+	unsigned revision;	       /* see kith_netwatch_revision() */
+	kith_us changed_at;	       /* see kith_netwatch_changed_at() */
 	kith_readdressed_f on_change;
 	void *ctx;
 };
@@ -62,6 +64,84 @@ static bool put_off(struct kith_netwatch *w)
 	return true;
 }
 
+static bool is_local(struct kith_netwatch *w, const struct kith_addr *a)
+{
+	return (w->local.all != NULL || kith_routes_read(&w->local, NULL, 0)) &&
+	       kith_routes_is_local(&w->local, a);
+}
+
+static bool lists(const struct kith_advertised *list, const struct kith_addr *a)
+{
+	for (uint8_t i = 0; i < list->count; i++)
+		if (kith_addr_same_host(&list->addrs[i], a))
+			return true;
+	return false;
+}
+
+static bool add_served(struct kith_netwatch *w, struct kith_advertised *list, struct kith_addr a)
+{
+	if (list->count == KITH_ADDRS_MAX || kith_addr_is_loopback(&a) || !is_local(w, &a))
+		return false;
+	a.port = 0;
+	list->addrs[list->count++] = a;
+	return true;
+}
+
+static bool announce(struct kith_netwatch *w, kith_us now, const struct kith_advertised *list)
+{
+	if (!kith_addrs_eq(list->addrs, list->count, w->listed.addrs, w->listed.count) &&
+	    kith_node_advertise(w->node, now, list->addrs, list->count) != 0)
+		return false;
+	w->listed = *list;
+	return true;
+}
+
+/* The addresses of services go into the same record, so that peers never drop those services. */
+static bool announce_choice(struct kith_netwatch *w, struct kith_advertised list)
+{
+	kith_routes_free(&w->local);
+	for (const struct kith_addr *a = w->listed.addrs; a < w->listed.addrs + w->listed.count;
+	     a++)
+		if (!lists(&list, a) && kith_advertise_has_service(&w->inputs, a))
+			(void)add_served(w, &list, *a);
+	return announce(w, kith_clock_now(), &list);
+}
+
+/* Returns the advertised address of a family in which this host is behind NAT, or NULL. */
+static const struct kith_addr *outer_addr(struct kith_netwatch *w, uint8_t family)
+{
+	const struct kith_addr *outer = NULL;
+
+	for (const struct kith_addr *a = w->own.addrs; a < w->own.addrs + w->own.count; a++) {
+		if (a->family == family && is_local(w, a))
+			return NULL;
+		outer = a->family == family ? a : outer;
+	}
+	return outer;
+}
+
+enum kith_served kith_netwatch_serve(struct kith_netwatch *w, struct kith_addr a)
+{
+	struct kith_advertised list = w->listed;
+	const struct kith_addr *outer;
+	struct kith_member self;
+
+	if (lists(&list, &a))
+		return KITH_SERVED;
+	kith_netwatch_read(w);
+	outer = outer_addr(w, a.family);
+	if (outer != NULL) {
+		const struct kith_addr inner = kith_route_source(outer);
+
+		return kith_addr_same_host(&inner, &a) ? KITH_SERVED_TRANSLATED : KITH_SERVED_NOT;
+	}
+	kith_node_self(w->node, &self); /* the node's time must not pass that of the caller */
+	if (!add_served(w, &list, a) || !announce(w, self.heard, &list))
+		return KITH_SERVED_NOT;
+	kith_netwatch_touch(w); /* the registration may yet be refused */
+	return KITH_SERVED;
+}
+
 static void choose(struct kith_netwatch *w, bool may_wait)
 {
 	struct kith_advertised next = w->own;
@@ -79,7 +159,7 @@ static void choose(struct kith_netwatch *w, bool may_wait)
 		return;
 	w->waits = 0;
 	w->changed_at = w->settled;
-	if (is_same || kith_node_advertise(w->node, kith_clock_now(), next.addrs, next.count) != 0)
+	if (!announce_choice(w, next) || is_same)
 		return;
 	if (w->on_change != NULL)
 		w->on_change(w->ctx, &next, &w->own.addrs[0]);
@@ -122,6 +202,7 @@ void kith_netwatch_read(struct kith_netwatch *w)
 		if (recv(w->netlink_fd, &byte, sizeof byte, 0) < 0 && errno != ENOBUFS)
 			break;
 		w->settled = kith_clock_now() + delay_us;
+		kith_routes_free(&w->local);
 		kith_netwatch_touch(w);
 	}
 }
@@ -209,6 +290,7 @@ struct kith_netwatch *kith_netwatch_new(struct kith_node *node,
 	kith_node_self(node, &self);
 	memcpy(w->own.addrs, self.addrs, sizeof w->own.addrs);
 	w->own.count = self.addr_count;
+	w->listed = w->own;
 	w->due = KITH_NEVER;
 	w->netlink_fd = open_netlink();
 	return w;
@@ -220,6 +302,7 @@ void kith_netwatch_free(struct kith_netwatch **w)
 		return;
 	if ((*w)->netlink_fd >= 0)
 		close((*w)->netlink_fd);
+	kith_routes_free(&(*w)->local);
 	free(*w);
 	*w = NULL;
 }

@@ -30,7 +30,15 @@ void kith_netwatch_tick(struct kith_netwatch *w);
 kith_us kith_netwatch_deadline(const struct kith_netwatch *w);
 /* Makes the choice now. */
 void kith_netwatch_choose(struct kith_netwatch *w);
-/* The seeds or the members changed. */
+enum kith_served {
+	KITH_SERVED,		/* the member record lists the address */
+	KITH_SERVED_TRANSLATED, /* it is the inner side of an advertised address */
+	KITH_SERVED_NOT		/* the record is full, or peers cannot reach the address */
+};
+/* Lists a service's address in the member record, so that peers accept the service. The address
+ * stays for as long as the host has it, and a service is registered at it. */
+enum kith_served kith_netwatch_serve(struct kith_netwatch *w, struct kith_addr a);
+/* The seeds, the members or the local services changed. */
 void kith_netwatch_touch(struct kith_netwatch *w);
 /* Calls kith_netwatch_touch() if the event concerns them. */
 void kith_netwatch_event(struct kith_netwatch *w, const struct kith_event *e);

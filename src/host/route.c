@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/crc.h"
+#include "host/netlink.h"
 #include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
@@ -106,50 +107,24 @@ static void enter_interface(struct kith_routes *r, const struct ifaddrs *i,
 
 /* Copies the flags of one RTM_NEWADDR message. IFA_LOCAL is present only on a point-to-point link,
  * where IFA_ADDRESS is the other end. */
-static void mark_address(struct kith_routes *r, const struct nlmsghdr *h)
+static bool mark_address(void *routes, const struct nlmsghdr *h)
 {
-	const uint8_t *p = (const uint8_t *)h;
-	const struct ifaddrmsg *m = (const void *)(p + NLMSG_HDRLEN);
-	struct kith_addr a = {0};
+	const struct ifaddrmsg *m = kith_netlink_body(h);
+	const uint8_t *ip =
+		kith_netlink_attribute(h, sizeof *m, IFA_LOCAL, sizeof(struct in6_addr));
 	struct kith_route *route;
-	struct rtattr attr;
+	struct kith_addr a;
 
-	for (size_t at = NLMSG_SPACE(sizeof *m); at + sizeof attr <= h->nlmsg_len;
-	     at += RTA_ALIGN(attr.rta_len)) {
-		memcpy(&attr, p + at, sizeof attr);
-		if (attr.rta_len < sizeof attr || at + attr.rta_len > h->nlmsg_len)
-			return;
-		if (attr.rta_len == RTA_LENGTH(sizeof a.ip) &&
-		    (attr.rta_type == IFA_LOCAL || (attr.rta_type == IFA_ADDRESS && a.family == 0)))
-			a = kith_addr_make(6, p + at + RTA_LENGTH(0), 0);
-	}
-	route = a.family == 6 ? find(r, &a) : NULL;
+	if (ip == NULL)
+		ip = kith_netlink_attribute(h, sizeof *m, IFA_ADDRESS, sizeof(struct in6_addr));
+	if (ip == NULL)
+		return true;
+	a = kith_addr_make(6, ip, 0);
+	route = a.family == 6 ? find(routes, &a) : NULL;
 	if (route == NULL || route->interface != m->ifa_index)
-		return;
+		return true;
 	route->is_unusable |= (m->ifa_flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) != 0;
 	route->is_expiring = (m->ifa_flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0;
-}
-
-/* Reads one datagram of the dump. Returns false at its end. */
-static bool read_dump(struct kith_routes *r, int fd)
-{
-	union {
-		struct nlmsghdr align;
-		uint8_t bytes[8192];
-	} in;
-	const ssize_t len = recv(fd, &in, sizeof in, 0);
-
-	if (len <= 0)
-		return len < 0 && errno == EINTR;
-	for (size_t at = 0; at + sizeof in.align <= (size_t)len;) {
-		const struct nlmsghdr *h = (const void *)(in.bytes + at);
-
-		if (h->nlmsg_type != RTM_NEWADDR || h->nlmsg_len < sizeof *h ||
-		    at + h->nlmsg_len > (size_t)len)
-			return false;
-		mark_address(r, h);
-		at += NLMSG_ALIGN(h->nlmsg_len);
-	}
 	return true;
 }
 
@@ -157,23 +132,10 @@ static bool read_dump(struct kith_routes *r, int fd)
  */
 static void mark_states(struct kith_routes *r)
 {
-	static const struct {
-		struct nlmsghdr head;
-		struct ifaddrmsg body;
-	} dump = {
-		.head = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct ifaddrmsg)),
-			 .nlmsg_type = RTM_GETADDR,
-			 .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-		.body = {.ifa_family = AF_INET6},
-	};
-	const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	static const struct ifaddrmsg request = {.ifa_family = AF_INET6};
 
-	if (fd < 0)
-		return;
-	if (send(fd, &dump, sizeof dump, 0) > 0)
-		while (read_dump(r, fd))
-			continue;
-	close(fd);
+	(void)kith_netlink_dump(NETLINK_ROUTE, RTM_GETADDR, &request, sizeof request, mark_address,
+				r);
 }
 
 /* No network uses the documentation prefixes (RFC 5737, RFC 3849): they take the default route. */

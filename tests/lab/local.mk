@@ -20,6 +20,7 @@ slow_scripts += \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \
 	%D%/case_failover.py \
+	%D%/case_families.py \
 	%D%/case_events.py \
 	%D%/case_insider.py \
 	%D%/case_kept.py \

@@ -10,7 +10,7 @@
 #include <kith/kith.h>
 
 enum { FAKE_MEMBERS_MANY = 4096, FAKE_WHYS = 8, FAKE_SEEDS = 8, FAKE_JOINS = 16, FAKE_PINGS = 8,
-       FAKE_SERVICES = 64, FAKE_PUTS = 16, FAKE_DROPS = 128, FAKE_RELIED = 16 };
+       FAKE_SERVICES = 256, FAKE_PUTS = 16, FAKE_DROPS = 128, FAKE_RELIED = 16 };
 
 struct kith_node {
 	struct kith_member *members;            /* owned; `room` of them */

@@ -139,6 +139,8 @@ tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
 if HAVE_HTTP
 unit_tests += %D%/query/services/test_query_alone
 tests_unit_query_services_test_query_alone_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/query/services/test_query_families
+tests_unit_query_services_test_query_families_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/query/services/test_query_grade
 tests_unit_query_services_test_query_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 endif

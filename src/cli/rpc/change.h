@@ -19,5 +19,7 @@ static inline bool kith_change_is_none(const struct kith_reply *r)
 }
 /* Warns if kithd applied the change but has not published it yet. */
 void kith_change_warn(struct kith_cli *c, const struct kith_reply *r);
+/* Prints the warning of one registration, if it has any. */
+void kith_change_warn_of(struct kith_cli *c, struct kith_value registration);
 
 #endif

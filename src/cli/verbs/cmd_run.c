@@ -10,6 +10,7 @@
 
 #include "cli/rpc/ask.h"
 #include "cli/host/child.h"
+#include "cli/rpc/change.h"
 #include "cli/rpc/define.h"
 #include "cli/rpc/ready.h"
 
@@ -116,6 +117,8 @@ static enum kith_exit enroll(struct run *run)
 		got = kith_caller_open(&run->k, run->c);
 	if (got == KITH_EXIT_YES)
 		got = kith_caller_call(&run->k, "kith.register", &q.buf, &r);
+	if (got == KITH_EXIT_YES)
+		kith_change_warn_of(run->c, kith_reply_get(r.root, "registered"));
 	kith_buf_fini(&q.buf);
 	kith_reply_fini(&r);
 	if (got != KITH_EXIT_YES)

@@ -28,6 +28,16 @@ void kith_services_write_backlog(struct kith_request *r, const char *id)
 		kith_write_key_u64(&r->w, "backlog", kith_node_services_queued(node, NULL));
 }
 
+void kith_services_write_warning(struct kith_request *r, const char *id)
+{
+	const struct kith_offers *offers = r->s->host.offers;
+	const struct kith_definition *d = kith_offers_find(offers, id);
+	char text[KITH_MISPLACED_BYTES];
+
+	if (d != NULL && kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, text, sizeof(text)))
+		kith_write_key_text(&r->w, "warning", text);
+}
+
 /* "kept" is null if the answer has not waited for the disk. */
 static void end_answer(struct kith_request *r, const struct done *done)
 {
@@ -116,6 +126,7 @@ static void answer_service(struct kith_request *r)
 	kith_write_key_text(&r->w, "change",
 			    !r->is_unchanged && strcmp(done->change, "none") == 0 ? "changed"
 										  : done->change);
+	kith_services_write_warning(r, done->id);
 	end_answer(r, done);
 }
 
@@ -176,6 +187,12 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 	struct kith_member self;
 	struct kith_text t, m;
 
+	if (kith_offers_describe_misplaced(s->host.offers, d, KITH_PLACED_NOWHERE, out->message,
+					   sizeof(out->message))) {
+		kith_text_init(&t, out->hint, sizeof(out->hint));
+		kith_text_str(&t, kith_misplaced_hint);
+		return;
+	}
 	kith_node_self(s->host.node, &self);
 	kith_text_init(&t, out->hint, sizeof(out->hint));
 	kith_text_str(&t, "on the host with the authority file: kith renew ");

@@ -33,7 +33,7 @@ void kith_services_check(struct kith_request *r);
 
 /* Why the certificate does not allow a definition, and the command that cures it. */
 struct kith_right_refusal {
-	char message[KITH_SERVICE_NAME_MAX + 128];
+	char message[KITH_MISPLACED_BYTES];
 	char hint[4 * KITH_SERVICE_NAME_MAX + 256];
 };
 void kith_explain_right(const struct kith_app *s, const struct kith_definition *d,
@@ -43,5 +43,7 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 bool kith_services_are_known(struct kith_request *r);
 /* SERVICE of query/codec/calls.h. */
 void kith_write_service(struct kith_request *r, const struct kith_offer *offer);
+/* Adds "warning" to an open map if the service is published at another address than its own. */
+void kith_services_write_warning(struct kith_request *r, const char *id);
 
 #endif

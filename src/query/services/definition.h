@@ -78,6 +78,7 @@ struct kith_definition {
 	bool is_drained;     /* by its id, regardless of the host's drain */
 	bool is_stopping;    /* kith run is stopping its program; see offers_queue.h */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	uint8_t missing_family; /* 4 or 6: its server does not listen there; else 0 */
 	int obstacle;       /* while withheld: KITH_ERIGHT, KITH_EFULL, KITH_ETOOBIG or KITH_ETIMEOUT */
 	kith_us resumed_at; /* its last registration or undrain, or the end of its last obstacle */
 

@@ -126,6 +126,16 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 		def->note = reason;
 }
 
+static int put_without(const struct kith_offers *o, kith_us now, struct kith_service_def def, uint8_t family)
+{
+	uint8_t addrs[KITH_ADDRESS_LIST_BYTES];
+	struct kith_member self;
+
+	kith_node_self(o->node, &self);
+	def.addrs = kith_address_list(&self, family, addrs);
+	return kith_node_service_put(o->node, now, &def);
+}
+
 int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith_definition *offer)
 {
 	struct kith_service_def def;
@@ -135,6 +145,8 @@ int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith
 	if (offer->obstacle != 0)
 		return 0;
 	kith_offers_def(o, offer, &v, &def);
+	if (offer->missing_family != 0 && put_without(o, now, def, offer->missing_family) == 0)
+		return 0;
 	rc = kith_node_service_put(o->node, now, &def);
 	/* How it is matters more than why; what was said of it stays whole. */
 	if (rc == KITH_ETOOBIG && def.note != NULL && def.note != offer->note) {
@@ -286,6 +298,8 @@ int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_defini
 	if (wanted->is_at_host)
 		kith_offers_review(o, now);
 	wanted->obstacle = kith_offers_obstacle(o, wanted);
+	wanted->missing_family = old != NULL && old->port == d->port ? old->missing_family : 0;
+	(void)kith_offers_find_family(o, wanted);
 	wanted->may_wait = false;
 	wanted->resumed_at = now;
 	is_same = !is_new && old->origin == origin && old->session == session &&
@@ -330,6 +344,7 @@ void kith_offers_tick(struct kith_offers *o, kith_us now)
 {
 	kith_sessions_tick(o, now);
 	kith_offers_review(o, now);
+	kith_offers_follow_sockets(o, now);
 	kith_offers_look(o, now);
 	kith_offers_serve_queue(o, now);
 	kith_offers_keep_checks(o);

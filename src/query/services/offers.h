@@ -59,13 +59,33 @@ bool kith_offers_is_own(const struct kith_offers *o, struct kith_bytes host);
 void kith_offers_self(const struct kith_offers *o, struct kith_member *self);
 enum kith_address_right {
 	KITH_ADDRESSES_ALLOWED,	/* peers accept them as they are */
-	KITH_ADDRESSES_OWN,	/* the record carries the advertised addresses instead */
+	KITH_ADDRESSES_OWN,	/* they mean this host; see enum kith_placement */
 	KITH_ADDRESSES_EXTERNAL /* they need a right that the certificate lacks */
 };
 enum kith_address_right kith_offers_address_right(const struct kith_offers *o,
 						  const struct kith_definition *d);
-/* Names a service at an interface that peers cannot verify. Returns false if there is none. */
-bool kith_offers_describe_unadvertised(const struct kith_offers *o, char *out, size_t size);
+
+/* Where a service at a name or an address of this host is published, from best to worst. */
+enum kith_placement {
+	KITH_PLACED_THERE,     /* as it is registered */
+	KITH_PLACED_AT_HOST,   /* at the advertised addresses, which stand for it: loopback, a name, NAT */
+	KITH_PLACED_ELSEWHERE, /* at the advertised addresses, because its own cannot be published */
+	KITH_PLACED_NOWHERE    /* not at all, because its server listens only at such an address */
+};
+struct kith_offers_network {
+	/* Adds a local address to the member record if it can. `a` has the service's port. */
+	enum kith_placement (*place)(void *ctx, const struct kith_addr *a);
+	/* Returns the family, 4 or 6, that has no socket on the port; 0 if both have one; -1 if neither. */
+	int (*missing_family)(void *ctx, uint16_t port);
+	void *ctx;
+};
+/* Without these functions, such a service is published at all advertised addresses. */
+void kith_offers_set_network(struct kith_offers *o, struct kith_offers_network network);
+enum { KITH_MISPLACED_BYTES = KITH_SERVICE_ID_MAX + 220 };
+extern const char kith_misplaced_hint[];
+/* Explains why the service's address cannot be published. Returns false unless that is its placement. */
+bool kith_offers_describe_misplaced(const struct kith_offers *o, const struct kith_definition *d,
+				    enum kith_placement placement, char *out, size_t size);
 
 /* Sets the function to call when the `obstacle` of a service changes; see offers_withheld.c. */
 typedef void (*kith_offers_withheld_f)(void *ctx, const struct kith_definition *offer);

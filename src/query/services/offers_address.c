@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* Services that are registered at a name or an interface of this host. Peers cannot verify those,
- * so the record carries the advertised addresses instead. */
+/* The addresses in the records of local services. Peers accept only those of the member record, so
+ * an address of this host either joins that record, or gives way to the advertised addresses. */
 #include "base/addr.h"
 #include "base/text.h"
 #include "query/services/address.h"
@@ -12,10 +12,17 @@
 
 enum { HOST_BYTES_MAX = 255 };
 
+#define SOCKETS_GAP_US (2 * KITH_SECOND) /* no event announces a new socket */
+
 void kith_offers_set_own_test(struct kith_offers *o, kith_own_test_f *is_own, void *ctx)
 {
 	o->is_own = is_own;
 	o->own_ctx = ctx;
+}
+
+void kith_offers_set_network(struct kith_offers *o, struct kith_offers_network network)
+{
+	o->network = network;
 }
 
 static bool ask_system(const struct kith_offers *o, const char host[HOST_BYTES_MAX + 1])
@@ -100,53 +107,89 @@ struct kith_bytes kith_offers_absent_address(const struct kith_offers *o,
 	return kith_bytes_of("");
 }
 
+static enum kith_placement place(const struct kith_offers *o, struct kith_bytes host, uint16_t port)
+{
+	struct kith_member self;
+	struct kith_addr addr;
+
+	kith_node_self(o->node, &self);
+	if (kith_address_is_local(&self, host))
+		return KITH_PLACED_AT_HOST;
+	if (kith_address_is_allowed(&self, host))
+		return KITH_PLACED_THERE;
+	if (!kith_address_scan(host, &addr))
+		return KITH_PLACED_AT_HOST;
+	addr.port = port;
+	return o->network.place != NULL ? o->network.place(o->network.ctx, &addr)
+					: KITH_PLACED_ELSEWHERE;
+}
+
+static enum kith_placement place_all(const struct kith_offers *o, const struct kith_definition *d,
+				     struct kith_bytes *worst_host)
+{
+	enum kith_placement worst = KITH_PLACED_THERE;
+	struct kith_bytes host;
+
+	if (!d->is_at_host && kith_offers_address_right(o, d) != KITH_ADDRESSES_OWN)
+		return worst;
+	for (size_t at = 0; kith_text_next(addrs_of(d), &at, &host);) {
+		const enum kith_placement placement = place(o, host, d->port);
+
+		if (placement > worst) {
+			worst = placement;
+			*worst_host = host;
+		}
+	}
+	return worst;
+}
+
+enum kith_placement kith_offers_place(const struct kith_offers *o, const struct kith_definition *d)
+{
+	return place_all(o, d, &(struct kith_bytes){0});
+}
+
+static bool is_replaced(const struct kith_offers *o, const struct kith_definition *d)
+{
+	const enum kith_placement placement = kith_offers_place(o, d);
+
+	return placement == KITH_PLACED_AT_HOST ||
+	       (placement == KITH_PLACED_ELSEWHERE && kith_offers_absent_address(o, d).len == 0);
+}
+
 struct kith_bytes kith_offers_addrs(const struct kith_offers *o,
 				    const struct kith_definition *offer)
 {
-	const struct kith_bytes given = addrs_of(offer);
-	struct kith_member self;
-	struct kith_bytes host;
-	size_t at = 0;
-
-	if (!offer->is_at_host)
-		return given;
-	kith_node_self(o->node, &self);
-	while (kith_text_next(given, &at, &host))
-		if (!kith_address_is_allowed(&self, host) || kith_address_is_local(&self, host))
-			return (struct kith_bytes){o->advertised.addrs, o->advertised.len};
-	return given;
+	return is_replaced(o, offer) ? (struct kith_bytes){o->advertised.addrs, o->advertised.len}
+				     : addrs_of(offer);
 }
 
-/* Returns false when out of memory. */
-static bool read_advertised(const struct kith_offers *o, const struct kith_member *self,
-			    struct kith_advertised *out)
+/* A server that restarts has no socket for a moment, so the last result stays. */
+bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition *offer)
 {
-	char text[KITH_ADDR_TEXT_MAX];
-	struct kith_writer w;
-	struct kith_buf buf;
-	bool is_done;
+	const uint8_t former = offer->missing_family;
+	struct kith_member self;
+	int missing = 0;
 
-	kith_buf_init(&buf, &o->alloc, sizeof(out->addrs));
-	kith_write_init(&w, &kith_form_msgpack, &buf);
-	kith_write_array(&w);
-	for (uint8_t i = 0; i < self->addr_count; i++) {
-		struct kith_addr host = self->addrs[i];
-		bool is_repeated = false;
+	kith_node_self(o->node, &self);
+	if (o->network.missing_family != NULL && offer->port != 0 && kith_address_is_dual(&self) &&
+	    (!kith_text_next(addrs_of(offer), &(size_t){0}, &(struct kith_bytes){0}) ||
+	     (offer->is_at_host && is_replaced(o, offer))))
+		missing = o->network.missing_family(o->network.ctx, offer->port);
+	if (missing >= 0)
+		offer->missing_family = (uint8_t)missing;
+	return offer->missing_family != former;
+}
 
-		host.port = 0;
-		for (uint8_t k = 0; k < i; k++)
-			is_repeated |= kith_addr_same_host(&host, &self->addrs[k]);
-		if (!is_repeated)
-			kith_write_text(&w, kith_addr_print(&host, text, sizeof(text)));
-	}
-	kith_write_end(&w);
-	is_done = kith_write_done(&w);
-	if (is_done) {
-		memcpy(out->addrs, buf.p, buf.len);
-		out->len = buf.len;
-	}
-	kith_buf_fini(&buf);
-	return is_done;
+/* A check that starts to pass has found a new server, whose family belongs in the same record. */
+void kith_offers_follow_sockets(struct kith_offers *o, kith_us now)
+{
+	if (now < o->sockets_at && o->told == kith_checks_revision(o->checks))
+		return;
+	o->sockets_at = now + SOCKETS_GAP_US;
+	for (uint32_t i = 0; i < o->count; i++)
+		if (kith_offers_find_family(o, o->all[i]) &&
+		    kith_offers_tell(o, now, o->all[i]) == KITH_ENOMEM)
+			kith_offers_review_by(o, o->sockets_at);
 }
 
 bool kith_offers_follow_self(struct kith_offers *o)
@@ -167,7 +210,8 @@ bool kith_offers_follow_self(struct kith_offers *o)
 	memcpy(known->hosts, self.addrs, sizeof(known->hosts));
 	known->host_count = self.addr_count;
 	known->rights = self.rights;
-	known->is_published = read_advertised(o, &self, known);
+	known->len = kith_address_list(&self, 0, known->addrs).len;
+	known->is_published = true;
 	return true;
 }
 
@@ -176,31 +220,24 @@ void kith_offers_self(const struct kith_offers *o, struct kith_member *self)
 	kith_node_self(o->node, self);
 }
 
-bool kith_offers_describe_unadvertised(const struct kith_offers *o, char *out, size_t size)
+const char kith_misplaced_hint[] =
+	"to publish any address, on the host with the authority file: kith renew HOST --external";
+
+bool kith_offers_describe_misplaced(const struct kith_offers *o, const struct kith_definition *d,
+				    enum kith_placement placement, char *out, size_t size)
 {
-	struct kith_member self;
-	struct kith_bytes host;
-	struct kith_addr addr;
+	struct kith_bytes host = {0};
 	struct kith_text t;
 
-	kith_node_self(o->node, &self);
-	for (uint32_t i = 0; i < o->count; i++) {
-		const struct kith_definition *offer = o->all[i];
-		size_t at = 0;
-
-		while (offer->is_at_host && offer->obstacle == 0 &&
-		       kith_text_next(addrs_of(offer), &at, &host)) {
-			if (!kith_address_scan(host, &addr) || kith_addr_is_loopback(&addr) ||
-			    kith_address_is_allowed(&self, host))
-				continue;
-			kith_text_init(&t, out, size);
-			kith_text_str(&t, offer->id);
-			kith_text_str(&t, " is registered at ");
-			kith_text_mem(&t, (const char *)host.p, host.len);
-			kith_text_str(&t, ", which this host does not advertise; answers give the "
-					  "advertised addresses");
-			return true;
-		}
-	}
-	return false;
+	if (place_all(o, d, &host) != placement || kith_offers_absent_address(o, d).len > 0)
+		return false;
+	kith_text_init(&t, out, size);
+	kith_text_str(&t, d->id);
+	kith_text_str(&t, " cannot be published at ");
+	kith_text_mem(&t, (const char *)host.p, host.len);
+	kith_text_str(&t, ", which this host does not advertise (it is behind NAT, down, or a "
+			  "fifth address)");
+	if (placement == KITH_PLACED_ELSEWHERE)
+		kith_text_str(&t, "; answers give the advertised addresses");
+	return true;
 }

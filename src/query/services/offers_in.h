@@ -14,7 +14,7 @@
 #ifndef KITH_QUERY_OFFERS_IN_H
 #define KITH_QUERY_OFFERS_IN_H
 
-#include "base/addr.h"
+#include "query/services/address.h"
 #include "query/services/offers.h"
 
 /* The member's addresses, as the services that are registered at this host's names publish them. */
@@ -23,7 +23,7 @@ struct kith_advertised {
 	uint8_t host_count;
 	uint8_t rights;
 	uint8_t signature[16]; /* the end of the certificate, which differs in each */
-	uint8_t addrs[8 + KITH_ADDRS_MAX * KITH_ADDR_TEXT_MAX]; /* a msgpack array */
+	uint8_t addrs[KITH_ADDRESS_LIST_BYTES]; /* a msgpack array */
 	size_t len;
 	bool is_published;
 };
@@ -72,6 +72,8 @@ struct kith_offers {
 	size_t tags_len;
 	kith_own_test_f *is_own;
 	void *own_ctx;
+	struct kith_offers_network network;
+	kith_us sockets_at; /* the next look at the listening sockets */
 	struct kith_advertised advertised;
 	struct kith_own_memo *memo; /* NULL outside a review */
 	kith_us review_at;
@@ -101,6 +103,12 @@ KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32
 /* offers_address.c */
 /* Returns the addresses to publish; borrowed from `o` or from the offer. */
 struct kith_bytes kith_offers_addrs(const struct kith_offers *o, const struct kith_definition *offer);
+/* Places the addresses of a service at this host, and returns the worst result. */
+enum kith_placement kith_offers_place(const struct kith_offers *o, const struct kith_definition *d);
+/* Updates offer->missing_family. Returns true if it has changed. */
+bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition *offer);
+/* Publishes the services again whose servers now listen in other families. */
+void kith_offers_follow_sockets(struct kith_offers *o, kith_us now);
 /* Returns an address of the service that this host can neither publish nor replace, or no bytes. */
 struct kith_bytes kith_offers_absent_address(const struct kith_offers *o, const struct kith_definition *d);
 /* Updates o->advertised. Returns true if the member's addresses or certificate have changed. */

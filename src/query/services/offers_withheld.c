@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define RETRY_GAP (5 * KITH_SECOND) /* no event announces a new host name */
+#define RETRY_GAP (5 * KITH_SECOND) /* no event announces a new host name or socket */
 
 static bool is_obstacle(int rc)
 {
@@ -22,8 +22,6 @@ static int try_record(const struct kith_offers *o, const struct kith_definition 
 	int rc;
 
 	kith_offers_def(o, d, &v, &def);
-	if (kith_offers_address_right(o, d) == KITH_ADDRESSES_OWN)
-		def.addrs = (struct kith_bytes){o->advertised.addrs, o->advertised.len};
 	def.note = d->note; /* kith_offers_tell() drops any other note that does not fit */
 	rc = kith_node_service_check(o->node, &def, records);
 	return rc == 0 && d->is_at_host && kith_offers_absent_address(o, d).len > 0 ? KITH_ERIGHT
@@ -88,6 +86,8 @@ void kith_offers_settle(struct kith_offers *o, kith_us now, struct kith_definiti
 	} else if (former_obstacle != 0) {
 		offer->resumed_at = o->look_at = now;
 	}
+	if (offer->is_at_host && kith_offers_place(o, offer) == KITH_PLACED_ELSEWHERE)
+		kith_offers_review_by(o, kith_us_add(now, RETRY_GAP));
 	if (offer->obstacle != former_obstacle && o->on_withheld != NULL)
 		o->on_withheld(o->withheld_ctx, offer);
 }
@@ -104,7 +104,8 @@ static void review(struct kith_offers *o, kith_us now, struct kith_definition *o
 		offer->is_at_host = true;
 	offer->obstacle = 0;
 	rc = try_record(o, offer, &records);
-	if (rc == 0 && (former != 0 || offer->is_at_host))
+	if (rc == 0 && (kith_offers_find_family(o, offer) || offer->missing_family != 0 ||
+			former != 0 || offer->is_at_host))
 		rc = kith_offers_tell(o, now, offer);
 	if (rc == KITH_ENOMEM)
 		o->advertised.is_published = false; /* the next tick tries again */
@@ -155,6 +156,9 @@ void kith_offers_explain(const struct kith_offers *o, const struct kith_definiti
 	} else if (!kith_offers_allows_name(o, offer)) {
 		kith_text_str(&t, "the certificate of this host does not allow its name");
 		out->hint = "on the host with the authority file: kith renew HOST --service NAME";
+	} else if (kith_offers_describe_misplaced(o, offer, KITH_PLACED_NOWHERE, out->message,
+						  sizeof(out->message))) {
+		out->hint = kith_misplaced_hint;
 	} else {
 		kith_text_str(&t, "this host does not have the address ");
 		kith_text_mem(&t, (const char *)absent.p, absent.len);

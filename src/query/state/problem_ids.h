@@ -12,7 +12,7 @@
 #define KITH_PROBLEMS(X)                                                                           \
 	X(ADDRESS_DIFFERS, "address_differs", FAULT, "")                                           \
 	X(ADDRESS_NOT_ADVERTISED, "address_not_advertised", NOTE,                                  \
-	  "if it listens only there, add that to network.advertise")                               \
+	  "if clients need that address: kith renew HOST --external")                              \
 	X(ANSWERS_STALE, "answers_stale", NOTE,                                                    \
 	  "check the network and the firewall of the gossip port")                                 \
 	X(AUTHORITY_EXPIRES, "authority_expires", NOTE,                                            \

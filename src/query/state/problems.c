@@ -437,10 +437,16 @@ static void ignored_fields(struct kith_condition *s)
 static void unadvertised_service(struct kith_condition *s)
 {
 	const struct kith_offers *offers = s->app->host.offers;
-	char message[512];
+	char message[KITH_MISPLACED_BYTES];
+	const struct kith_definition *d;
 
-	if (offers != NULL && kith_offers_describe_unadvertised(offers, message, sizeof(message)))
+	for (uint32_t i = 0; offers != NULL && (d = kith_offers_at(offers, i)) != NULL; i++) {
+		if (!d->is_at_host || d->obstacle != 0 ||
+		    !kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, message, sizeof(message)))
+			continue;
 		kith_problem(s, KITH_PROBLEM(ADDRESS_NOT_ADVERTISED), "%s", message);
+		return;
+	}
 }
 
 /* A note, because the fault lies with the instance and not with this host or the cluster. */

@@ -474,6 +474,7 @@ static void answer(struct kith_request *r)
 		kith_write_key_text(&r->w, "id", done->all[i].id);
 		kith_write_key_text(&r->w, "change", done->all[i].change);
 		kith_write_key_text(&r->w, "ignored", done->all[i].ignored);
+		kith_services_write_warning(r, done->all[i].id);
 		kith_write_end(&r->w);
 	}
 	kith_write_end(&r->w);

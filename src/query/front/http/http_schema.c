@@ -86,7 +86,7 @@ static const struct object objects[] = {
 	 "names? zone? services? live_max?:*int until?:time vouching?"},
 	{"Revocation", "id until_s:int"},
 	{"Revoked", "id name:*text"},
-	{"Registration", "name id change ignored?"},
+	{"Registration", "name id change ignored? warning?"},
 	{"Checked", "id service health"},
 	{"Maintenance", "id:*text on:bool reason checked_elsewhere?:[]text stopping?:[]text"},
 	{"JoinResult", "text addr:*text result message"},

@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""An instance's addresses follow its server's sockets, the firewall, and the host's further addresses."""
+
+import contextlib
+import pathlib
+import subprocess
+import sys
+
+from datacenter import advertised, ip, problems, start
+from lab import BOUND_S, KITH, check, run, say, scene, wait_for
+
+V4, V6 = "10.77.0.2", "fd77::2"
+SERVER = """
+import select, socket, sys
+kind, host, port = sys.argv[1:]
+s = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, getattr(socket, kind))
+s.bind((host, int(port)))
+if kind == "SOCK_STREAM":
+    s.listen()
+print(flush=True)
+sys.stdin.read()
+while select.select([s], [], [], 0)[0]:
+    print(s.accept()[1])
+"""
+
+
+@contextlib.contextmanager
+def server(host, address, port, kind="SOCK_STREAM"):
+    """When its input ends, the server prints a line for each connection that waits for it."""
+    with host.spawn(sys.executable, "-c", SERVER, kind, address, str(port), text=True,
+                    stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout.readline()
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def addresses(viewer, name):
+    return [a for s in viewer.kith("services", name).get("services", []) for a in s["addrs"]]
+
+
+def expect(viewer, name, wanted, claim):
+    if wait_for(lambda: addresses(viewer, name) == wanted, BOUND_S, claim) is None:
+        say(f"{addresses(viewer, name)}\n{viewer.log_tail()}")
+
+
+def a_new_firewall_rule(lab):
+    viewer, host = lab.hosts
+    listing = pathlib.Path(lab.directory.name, "listing")
+    listing.write_text("")
+    with server(host, "::", 80) as web:
+        host.kith("register", "web:80")
+        expect(viewer, "web", [V4, V6], "both families work")
+        viewer.kith("wait", "ready")
+        watch = viewer.spawn(KITH, "-s", viewer.socket, "services", "web", "--on-change",
+                             f"cat >{listing}", stdout=subprocess.DEVNULL)
+        wait_for(lambda: V6 in listing.read_text(), BOUND_S, "a watcher has both")
+        host.run("/usr/sbin/nft", "table ip6 t { chain c { type filter hook input priority 0; "
+                 "tcp dport 80 reject; }; }")
+        expect(viewer, "web", [V4], "a rule takes IPv6 out")
+        wait_for(lambda: f'["{V4}"]' in listing.read_text(), BOUND_S, "the watcher learns that")
+        watch.terminate()
+        watch.wait()
+        check("the log names it", f"family.omitted node=h2 addr=[{V6}]:80" in viewer.log_tail())
+        viewer.stop()
+        start(viewer, "-o", "answers.families=all")
+        expect(viewer, "web", [V4, V6], "answers.families = all gives it anyway")
+        viewer.kill()
+        start(viewer)
+        expect(viewer, "web", [V4], "the default omits it again")
+        host.run("/usr/sbin/nft", "delete table ip6 t")
+        expect(viewer, "web", [V4, V6], "it returns without the rule")
+        web.stdin.close()
+        seen = web.stdout.readlines()  # a kithd that is late by 200 ms completes a handshake
+        check("the server saw hardly any of seven or more handshakes", len(seen) <= 2, seen)
+
+
+def changing_sockets(lab):
+    viewer, host = lab.hosts
+    host.kith("register", "stats:8125")
+    with server(host, "0.0.0.0", 8125, "SOCK_DGRAM"):
+        expect(viewer, "stats", [V4], "a UDP server that starts late has only its family")
+    host.kith("register", "stats:8125", "--tag", "again")
+    check("that stays while the server is down", addresses(host, "stats") == [V4])
+    with server(host, V6, 8125, "SOCK_DGRAM"):
+        expect(viewer, "stats", [V6], "the answer follows the next server")
+    with server(host, "::", 8125, "SOCK_DGRAM"):
+        expect(viewer, "stats", [V4, V6], "one socket can serve both families")
+    with server(host, "0.0.0.0", 81):
+        host.kith("register", "local:81", "--addr", "localhost")
+        check("the first record is right, also for localhost", addresses(host, "local") == [V4])
+        host.move()
+        expect(viewer, "local", [host.address()], "such a service moves with its host")
+
+
+def further_addresses(lab):
+    viewer, host = lab.hosts
+    ip(host, *(f"addr add 10.77.9.{n}/16 dev kith0" for n in (1, 2, 3)))
+    for n in 1, 2:
+        host.kith("register", f"site{n}:82", "--addr", f"10.77.9.{n}")
+        check("a service starts at its own address", addresses(host, f"site{n}") == [f"10.77.9.{n}"])
+    expect(viewer, "site2", ["10.77.9.2"], "peers accept it")
+    check("the member has no more addresses", advertised(viewer, host) == {f"{V4}:5484", f"[{V6}]:5484"})
+    fifth = "register", "site3:83", "--addr", "10.77.9.3"
+    with server(host, "10.77.9.3", 83):
+        answer = host.kith(*fifth)
+        check("a server at a fifth address is refused", "10.77.9.3" in answer["error"]["message"], answer)
+    output = subprocess.run([KITH, "-s", host.socket, *fifth], text=True, capture_output=True, check=True)
+    check("without such a server, the command warns", "published at 10.77.9.3" in output.stderr, output)
+    with server(host, "10.77.9.3", 83):
+        wait_for(lambda: "service_withheld" in problems(host), BOUND_S, "a later server withholds it")
+        host.kith("deregister", "site1")
+        expect(viewer, "site3", ["10.77.9.3"], "it takes the place of a deregistered service")
+    host.kill()
+    start(host)
+    expect(host, "site2", ["10.77.9.2"], "the addresses outlast a crash")
+    ip(host, "addr del 10.77.9.2/16 dev kith0")
+    expect(viewer, "site2", [], "a service goes with its address")
+
+
+run(*(scene([story], hosts=2) for story in (a_new_firewall_rule, changing_sockets, further_addresses)))

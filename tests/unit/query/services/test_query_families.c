@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: ISC */
+/* The tests of both address families, against a network that is a table of results. */
+#include "base/rng.h"
+#include "query/services/address.h"
+#include "unit/query/services/grade_fixture.h"
+
+enum { V4 = 1, V6 = 2, BOTH = 3, GOSSIP = 0, SERVICE = 1, ROUND_S = 2 * HOSTS * 10 };
+
+static struct kith_directory *const d = &w.rpc.directory;
+static enum kith_dial_result results[2][2]; /* by kind of port, and family */
+static unsigned test_count, loss_percent;
+static struct kith_rng rng;
+
+static void set_results(int kind, enum kith_dial_result v4, enum kith_dial_result v6)
+{
+	results[kind][0] = v4;
+	results[kind][1] = v6;
+}
+
+static void add_ipv6(struct kith_member *m)
+{
+	m->addrs[1] = (struct kith_addr){.family = 6, .port = 5484};
+	memset(m->addrs[1].ip, 0xfd, sizeof(m->addrs[1].ip));
+	m->addr_count = 2;
+}
+
+static void run_s(int length_s)
+{
+	struct kith_path_test t;
+
+	for (int i = 0; i < length_s; i++) {
+		while (kith_families_next(d, w.rpc.t.now, &t)) {
+			for (int k = 0; k < 2; k++)
+				if (kith_rng_below(&rng, 100) >= loss_percent)
+					t.results[k] = results[t.port != 0][t.to[k].family == 6];
+			(void)kith_families_conclude(d, w.rpc.t.now, &t);
+			test_count++;
+		}
+		http_run(&w, KITH_SECOND);
+	}
+}
+
+static unsigned families_of(const struct kith_offer *o)
+{
+	unsigned families = 0;
+	struct kith_bytes text;
+	struct kith_addr a;
+
+	for (size_t at = 0; kith_text_next(o->service.addrs, &at, &text);) {
+		assert_true(kith_address_scan(text, &a));
+		families |= a.family == 4 ? V4 : V6;
+	}
+	return families != 0 ? families : BOTH;
+}
+
+static bool all_have(unsigned families)
+{
+	for (uint32_t i = 0; i < d->offer_count; i++)
+		if (!kith_directory_offer(d, i)->service.self &&
+		    families_of(kith_directory_offer(d, i)) != families)
+			return false;
+	return d->offer_count >= HOSTS;
+}
+
+static bool node_has_aaaa(void)
+{
+	const struct dns_query q = dns_query("n1.node.kith", DNS_AAAA);
+
+	return strstr(dns_told(&q, kith_dns_answer(dns, KITH_DNS_TCP, w.rpc.t,
+						   (struct kith_bytes){q.p, q.len})),
+		      "fdfd") != NULL;
+}
+
+static void become_dual(void)
+{
+	for (int i = 0; i < HOSTS; i++)
+		add_ipv6(&w.rpc.node->members[i]);
+	settle();
+}
+
+static int set_up_dual(void **state)
+{
+	set_up(state);
+	kith_rng_init(&rng, (const uint8_t[16]){101});
+	test_count = loss_percent = 0;
+	set_results(GOSSIP, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
+	set_results(SERVICE, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
+	kith_families_configure(d, true);
+	become_dual();
+	return 0;
+}
+
+static void a_family_appears_once_it_has_answered(void **state)
+{
+	const uint64_t index = kith_directory_offers(d, bytes("web")).index;
+
+	(void)state;
+	assert_true(all_have(V4));
+	assert_false(node_has_aaaa());
+	run_s(1);
+	assert_true(all_have(BOTH));
+	assert_true(node_has_aaaa());
+	assert_in_range(kith_directory_offers(d, bytes("web")).index, index + 1, d->index);
+	assert_int_equal(d->families.revision, 0);
+	test_count = 0;
+	run_s(600);
+	assert_int_equal(test_count, 60);
+}
+
+static void each_pair_of_results_has_its_answer(void **state)
+{
+	/* By the result in IPv4, and in IPv6; 0: the gossip port decides. */
+	static const unsigned expected[3][3] = {{0, 0, V6}, {V4, 0, V6}, {V4, V4, BOTH}};
+
+	for (unsigned i = 0; i < 2 * 9; i++) {
+		const unsigned v4 = i % 3, v6 = i / 3 % 3, by_gossip = i < 9 ? BOTH : V4;
+
+		tear_down(state);
+		set_up_dual(state);
+		results[GOSSIP][1] = by_gossip == BOTH ? KITH_DIAL_ACCEPTED : KITH_DIAL_SILENT;
+		set_results(SERVICE, v4, v6);
+		run_s(5);
+		assert_true(all_have(expected[v4][v6] != 0 ? expected[v4][v6] : by_gossip));
+		assert_int_equal(node_has_aaaa(), by_gossip == BOTH || v6 == KITH_DIAL_ACCEPTED);
+	}
+}
+
+static void loss_and_outages_change_no_answer(void **state)
+{
+	uint64_t index;
+
+	(void)state;
+	run_s(1);
+	index = d->last.services;
+	loss_percent = 2; /* of whole tests, each of which has three tries */
+	run_s(3600);
+	set_results(SERVICE, KITH_DIAL_REFUSED, KITH_DIAL_SILENT);
+	set_results(GOSSIP, KITH_DIAL_SILENT, KITH_DIAL_SILENT);
+	run_s(3 * ROUND_S);
+	assert_int_equal(d->last.services, index);
+}
+
+static void a_common_fault_is_found_in_less_than_a_round(void **state)
+{
+	(void)state;
+	run_s(1);
+	results[GOSSIP][1] = results[SERVICE][1] = KITH_DIAL_SILENT;
+	run_s(20);
+	assert_true(all_have(V4));
+	kith_families_configure(d, false);
+	assert_true(all_have(BOTH) && node_has_aaaa());
+	kith_families_configure(d, true);
+	assert_true(all_have(V4));
+	results[GOSSIP][1] = results[SERVICE][1] = KITH_DIAL_ACCEPTED;
+	run_s(11);
+	assert_true(all_have(BOTH));
+}
+
+static void a_large_cluster_is_sampled(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 200; i++) {
+		struct kith_member *m;
+		char name[16];
+
+		(void)snprintf(name, sizeof(name), "m%d", i);
+		m = fake_node_add(w.rpc.node, name, KITH_STATUS_ALIVE, w.rpc.t.now);
+		add_ipv6(m);
+		fake_node_offer(w.rpc.node, m, "db", PORT);
+	}
+	run_s(5);
+	assert_int_equal(test_count, KITH_PATHS_SAMPLE);
+	assert_true(all_have(BOTH));
+	results[GOSSIP][1] = results[SERVICE][1] = KITH_DIAL_SILENT;
+	run_s(60);
+	assert_true(all_have(V4));
+
+	results[SERVICE][1] = KITH_DIAL_ACCEPTED;
+	test_count = 0;
+	(void)by_dns("db.service.kith");
+	run_s(5);
+	assert_in_range(test_count, 1, KITH_PATHS_SAMPLE + 5 * 10);
+	run_s(20);
+	for (uint32_t i = 0; i < 200; i++)
+		assert_int_equal(families_of(kith_directory_offer(d, i)), BOTH);
+}
+
+static void stored_results_apply_before_the_first_test(void **state)
+{
+	uint8_t entries[2 * HOSTS][KITH_PATH_ENTRY_BYTES];
+	unsigned stored = 0;
+
+	results[SERVICE][1] = KITH_DIAL_SILENT;
+	run_s(1);
+	for (struct kith_link *at = NULL; kith_families_entry(d, &at, entries[stored]);)
+		stored++;
+	assert_int_equal(stored, HOSTS - 1);
+	assert_memory_equal(entries[0] + 16, "\x41\x1f\x06\x01", 4);
+	tear_down(state);
+	set_up(state);
+	become_dual();
+	for (unsigned i = 0; i < stored; i++)
+		assert_true(kith_families_restore(d, (struct kith_bytes){entries[i], 20}));
+	assert_false(kith_families_restore(d, (struct kith_bytes){entries[0], 19}));
+	entries[0][18] = 5;
+	assert_false(kith_families_restore(d, (struct kith_bytes){entries[0], 20}));
+	kith_families_configure(d, true);
+	assert_true(all_have(V4) && node_has_aaaa());
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_dual, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_family_appears_once_it_has_answered),
+		TEST(each_pair_of_results_has_its_answer),
+		TEST(loss_and_outages_change_no_answer),
+		TEST(a_common_fault_is_found_in_less_than_a_round),
+		TEST(a_large_cluster_is_sampled),
+		TEST(stored_results_apply_before_the_first_test),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
