@@ -53,6 +53,8 @@ libkith_base_la_SOURCES = \
 	%D%/shell.h \
 	%D%/slab.c \
 	%D%/slab.h \
+	%D%/subnet.c \
+	%D%/subnet.h \
 	%D%/text.c \
 	%D%/text.h \
 	%D%/time.h

@@ -3,10 +3,10 @@
 #include "base/addr.h"
 #include "base/check.h"
 
-static struct kith_dns_network network_of(const char *text)
+static struct kith_subnet network_of(const char *text)
 {
-	struct kith_dns_network n;
-	const bool is_valid = kith_dns_network_read(&n, text);
+	struct kith_subnet n;
+	const bool is_valid = kith_subnet_read(&n, text);
 
 	KITH_ASSERT(is_valid); /* the configuration holds only valid values */
 	return n;
@@ -34,22 +34,22 @@ void kith_monitors_read(struct kith_monitors *m, const struct kith_conf *c)
 bool kith_networks_is_local(const struct kith_networks *local, const struct kith_addr *a)
 {
 	for (size_t i = 0; i < local->count; i++)
-		if (kith_dns_network_has(&local->all[i], a))
+		if (kith_subnet_has(&local->all[i], a))
 			return true;
 	return kith_addr_is_loopback(a);
 }
 
 /* A public network may be one subnet, as a bridge with routed addresses has. */
-static bool admits_strangers(struct kith_dns_network n)
+static bool admits_strangers(struct kith_subnet n)
 {
 	static const char *const unrouted[] = {"10.0.0.0/8",	 "100.64.0.0/10", "127.0.0.0/8",
 					       "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16",
 					       "fc00::/7",	 "fe80::/10"};
 
 	for (size_t i = 0; i < sizeof(unrouted) / sizeof(*unrouted); i++) {
-		const struct kith_dns_network range = network_of(unrouted[i]);
+		const struct kith_subnet range = network_of(unrouted[i]);
 
-		if (n.bits >= range.bits && kith_dns_network_has(&range, &n.addr))
+		if (n.bits >= range.bits && kith_subnet_has(&range, &n.addr))
 			return false;
 	}
 	return n.bits < (n.addr.family == 4 ? 24 : 64);

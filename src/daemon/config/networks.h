@@ -6,7 +6,7 @@
 #include "daemon/config/conf.h"
 
 struct kith_networks {
-	struct kith_dns_network all[KITH_DNS_NETWORKS_MAX];
+	struct kith_subnet all[KITH_DNS_NETWORKS_MAX];
 	size_t count;
 };
 

@@ -294,7 +294,7 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 		return kith_dns_domain_read(&domain, text)
 			       ? NULL : "not a domain (use kith.internal: a-z, 0-9, '-', '_' and dots)";
 	case KITH_TYPE_NETWORK:
-		return kith_dns_network_read(&(struct kith_dns_network){.bits = 0}, text)
+		return kith_subnet_read(&(struct kith_subnet){.bits = 0}, text)
 			       ? NULL : "not a network (use its first address and length: 10.0.0.0/8, fd00::/8)";
 	case KITH_TYPE_LISTEN:
 	case KITH_TYPE_SERVER:

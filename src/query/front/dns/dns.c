@@ -40,7 +40,7 @@ int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c)
 	if (c->network_count > KITH_DNS_NETWORKS_MAX)
 		return KITH_EINVAL;
 	for (size_t i = 0; i < c->network_count; i++)
-		if (!kith_dns_network_read(&s.networks[s.network_count++], c->networks[i]))
+		if (!kith_subnet_read(&s.networks[s.network_count++], c->networks[i]))
 			return KITH_EINVAL;
 	dns->a.set = s;
 	return 0;

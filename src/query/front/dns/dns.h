@@ -75,7 +75,7 @@ typedef struct kith_dns_lookup (*kith_dns_lookup_f)(void *ctx, struct kith_bytes
 struct kith_dns_config {
 	const char *const *domains; /* the first one is that of answers about addresses */
 	size_t domain_count;        /* 1 to KITH_DNS_DOMAINS_MAX */
-	const char *const *networks; /* as kith_dns_network_read() takes them */
+	const char *const *networks; /* as kith_subnet_read() takes them */
 	size_t network_count;       /* 0 to KITH_DNS_NETWORKS_MAX */
 	const char *cluster;        /* its name, borrowed for good; NULL: none that anybody asks by */
 	uint32_t ttl_s, negative_ttl_s;

@@ -20,7 +20,7 @@
 struct kith_dns_settings {
 	struct kith_dns_name domains[KITH_DNS_DOMAINS_MAX];
 	uint8_t domain_count;
-	struct kith_dns_network networks[KITH_DNS_NETWORKS_MAX];
+	struct kith_subnet networks[KITH_DNS_NETWORKS_MAX];
 	uint8_t network_count;
 	const char *cluster; /* "": none */
 	uint32_t ttl_s, negative_ttl_s, zone_min;

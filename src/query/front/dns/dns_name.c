@@ -227,57 +227,22 @@ static bool read_reverse(struct kith_dns_meaning *m, const struct labels *l)
 	return true;
 }
 
-static bool bit_at(const uint8_t *ip, size_t i)
-{
-	return (ip[i / 8] & 0x80 >> i % 8) != 0;
-}
-
-bool kith_dns_network_read(struct kith_dns_network *n, const char *text)
-{
-	const size_t len = strcspn(text, "/");
-	char host[KITH_ADDR_TEXT_MAX] = "";
-	size_t width;
-
-	if (text[len] != '/' || len >= sizeof(host))
-		return false;
-	memcpy(host, text, len);
-	text += len + 1;
-	if (kith_addr_scan(host, 0, &n->addr) != 0 || n->addr.port != 0 ||
-	    !read_octet(kith_bytes_of(text), &n->bits))
-		return false;
-	width = n->addr.family == 4 ? 32 : 128;
-	for (size_t i = n->bits; i < width; i++)
-		if (bit_at(n->addr.ip, i))
-			return false;
-	return n->bits <= width;
-}
-
-bool kith_dns_network_has(const struct kith_dns_network *n, const struct kith_addr *a)
-{
-	for (size_t i = 0; i < n->bits; i++)
-		if (bit_at(n->addr.ip, i) != bit_at(a->ip, i))
-			return false;
-	return n->addr.family == a->family;
-}
-
 /* Returns the number of address labels in the apex of the network's zone, or SIZE_MAX if the prefix lies
  * outside. Zones begin at whole labels: 172.16.0.0/12 is 16 zones, and a /28 uses the zone of its /24. */
-static size_t zone_depth(const struct kith_dns_network *n, const struct prefix *p)
+static size_t zone_depth(const struct kith_subnet *n, const struct prefix *p)
 {
+	const size_t common = kith_subnet_common_bits(n->addr.ip, p->ip);
 	size_t depth = (n->bits + p->label_bits - 1) / p->label_bits;
 
 	if (depth == p->full_count)
 		depth--;
 	if (n->addr.family != p->family || p->count < depth)
 		return SIZE_MAX;
-	for (size_t i = 0; i < n->bits && i < p->count * p->label_bits; i++)
-		if (bit_at(n->addr.ip, i) != bit_at(p->ip, i))
-			return SIZE_MAX;
-	return depth;
+	return common >= n->bits || common >= p->count * p->label_bits ? depth : SIZE_MAX;
 }
 
 void kith_dns_name_claim(struct kith_dns_meaning *m, const struct kith_dns_name *name,
-			 const struct kith_dns_network *networks, size_t count)
+			 const struct kith_subnet *networks, size_t count)
 {
 	size_t depth = SIZE_MAX;
 	struct labels l;

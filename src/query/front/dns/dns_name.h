@@ -14,6 +14,7 @@
 #ifndef KITH_QUERY_DNS_NAME_H
 #define KITH_QUERY_DNS_NAME_H
 
+#include "base/subnet.h"
 #include <kith/types.h>
 #include <stdbool.h>
 
@@ -44,16 +45,6 @@ struct kith_bytes kith_dns_name_suffix(const struct kith_dns_name *n, size_t lab
 
 /* A domain of ours, of letters that all can type. */
 KITH_MUST_USE bool kith_dns_domain_read(struct kith_dns_name *n, const char *text);
-
-/* A network for which kithd is the authority on reverse names. */
-struct kith_dns_network {
-	struct kith_addr addr;
-	uint8_t bits;
-};
-
-/* Parses "10.0.0.0/8" or "fd00::/8". Returns false if a bit beyond the prefix is set. */
-KITH_MUST_USE bool kith_dns_network_read(struct kith_dns_network *n, const char *text);
-bool kith_dns_network_has(const struct kith_dns_network *n, const struct kith_addr *a);
 
 enum kith_dns_kind {
 	KITH_DNS_FOREIGN, /* in no domain of ours */
@@ -91,7 +82,7 @@ void kith_dns_name_mean(struct kith_dns_meaning *m, const struct kith_dns_name *
 /* Refines a FOREIGN or REVERSE meaning if the name lies in one of the networks. The result is APEX for the
  * top of the reverse zone, KEYWORD for a partial address, REVERSE for a whole one, and else NOTHING. */
 void kith_dns_name_claim(struct kith_dns_meaning *m, const struct kith_dns_name *name,
-			 const struct kith_dns_network *networks, size_t count);
+			 const struct kith_subnet *networks, size_t count);
 
 /* Returns true for the name of a member, service or address with further labels after its domain, as a
  * resolver's search list makes it: web.service.kith.internal.example.org. */

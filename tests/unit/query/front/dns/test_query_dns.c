@@ -522,7 +522,7 @@ static void configured_networks_have_reverse_zones(void **state)
 		{"0.c.f.ip6.arpa", DNS_PTR, "REFUSED"},
 	};
 	static const char *const bad[] = {"10.0.0.0", "10.0.0.0/", "10.0.0.1/8", "10.0.0.0/33", "::/129", "a/8"};
-	struct kith_dns_network network;
+	struct kith_subnet network;
 
 	(void)state;
 	w.config.networks = networks;
@@ -535,7 +535,7 @@ static void configured_networks_have_reverse_zones(void **state)
 			fail_msg("%s: %s", rows[i].name, answer);
 	}
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		assert_false(kith_dns_network_read(&network, bad[i]));
+		assert_false(kith_subnet_read(&network, bad[i]));
 }
 
 int main(void)

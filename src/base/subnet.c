@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: ISC */
+#include "base/subnet.h"
+#include "base/addr.h"
+#include <string.h>
+
+static bool bit_at(const uint8_t *ip, size_t i)
+{
+	return (ip[i / 8] & 0x80 >> i % 8) != 0;
+}
+
+bool kith_subnet_read(struct kith_subnet *n, const char *text)
+{
+	const size_t len = strcspn(text, "/");
+	char host[KITH_ADDR_TEXT_MAX] = "";
+	size_t width, bits = 0;
+
+	if (text[len] != '/' || len >= sizeof(host))
+		return false;
+	memcpy(host, text, len);
+	text += len + 1;
+	if (kith_addr_scan(host, 0, &n->addr) != 0 || n->addr.port != 0 || text[0] == '\0' ||
+	    (text[0] == '0' && text[1] != '\0'))
+		return false;
+	width = n->addr.family == 4 ? 32 : 128;
+	for (; *text >= '0' && *text <= '9' && bits <= width; text++)
+		bits = 10 * bits + (size_t)(*text - '0');
+	for (size_t i = bits; i < width; i++)
+		if (bit_at(n->addr.ip, i))
+			return false;
+	n->bits = (uint8_t)bits;
+	return *text == '\0' && bits <= width;
+}
+
+unsigned kith_subnet_common_bits(const uint8_t a[16], const uint8_t b[16])
+{
+	unsigned bits = 0;
+
+	while (bits < 128 && bit_at(a, bits) == bit_at(b, bits))
+		bits++;
+	return bits;
+}
+
+bool kith_subnet_has(const struct kith_subnet *n, const struct kith_addr *a)
+{
+	return n->addr.family == a->family && kith_subnet_common_bits(n->addr.ip, a->ip) >= n->bits;
+}
