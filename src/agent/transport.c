@@ -63,6 +63,7 @@ bool kith_agent_transport_start(struct kith_agent *a)
 	a->tcp = kith_tcp_new(&(struct kith_tcp_loop){
 		.node = a->node,
 		.netwatch = a->netwatch,
+		.listens = &a->listens,
 		.turn = &a->poller.turn,
 		.watcher_size = sizeof(struct kith_poll_source),
 		.watch = watch_stream,

@@ -32,6 +32,7 @@ struct kith_netwatch {
 	kith_us settled;	       /* delay_us after the last netlink message */
 	unsigned waits;		       /* choices in a row that were put off */
 	unsigned revision;	       /* see kith_netwatch_revision() */
+	unsigned generation;	       /* see kith_netwatch_generation() */
 	kith_us changed_at;	       /* see kith_netwatch_changed_at() */
 	kith_readdressed_f on_change;
 	void *ctx;
@@ -153,6 +154,7 @@ static void choose(struct kith_netwatch *w, bool may_wait)
 	w->inputs.seeds = kith_seeder_addrs(w->seeder, &w->inputs.seed_count);
 	if (!kith_advertise(&next, &w->inputs) || w->netlink_fd < 0)
 		schedule(w, poll_us);
+	w->generation++;
 	w->own.order = next.order;
 	is_same = kith_addrs_eq(next.addrs, next.count, w->own.addrs, w->own.count);
 	if (!is_same && may_wait && w->netlink_fd >= 0 && put_off(w))
@@ -250,6 +252,11 @@ unsigned kith_netwatch_revision(const struct kith_netwatch *w)
 	return w->revision;
 }
 
+unsigned kith_netwatch_generation(const struct kith_netwatch *w)
+{
+	return w->generation;
+}
+
 kith_us kith_netwatch_changed_at(const struct kith_netwatch *w)
 {
 	return w->changed_at;
@@ -292,6 +299,7 @@ struct kith_netwatch *kith_netwatch_new(struct kith_node *node,
 	w->own.count = self.addr_count;
 	w->listed = w->own;
 	w->due = KITH_NEVER;
+	w->generation = 1;
 	w->netlink_fd = open_netlink();
 	return w;
 }

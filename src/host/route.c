@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/check.h"
 #include "base/crc.h"
+#include "base/subnet.h"
 #include "host/netlink.h"
 #include "host/sockaddr.h"
 #include "host/sockets.h"
@@ -26,7 +27,8 @@ struct named_interface {
 	unsigned index;
 };
 
-struct kith_addr kith_route_source(const struct kith_addr *to)
+/* `from` may be NULL. */
+static struct kith_addr look_up(const struct kith_addr *from, const struct kith_addr *to)
 {
 	struct sockaddr_storage s;
 	const socklen_t len = kith_sockaddr_write(to, &s);
@@ -36,11 +38,50 @@ struct kith_addr kith_route_source(const struct kith_addr *to)
 	if (fd < 0)
 		return source;
 	kith_socket_prefer_public(fd, to);
-	if (connect(fd, (struct sockaddr *)&s, len) == 0)
+	if ((from == NULL || kith_socket_send_from(fd, from)) &&
+	    connect(fd, (struct sockaddr *)&s, len) == 0)
 		source = kith_sockaddr_local(fd);
 	close(fd);
 	source.port = 0;
 	return source;
+}
+
+struct kith_addr kith_route_source(const struct kith_addr *to)
+{
+	return look_up(NULL, to);
+}
+
+/* Policy routing can give each local address its own routes. Of those with a route, the best is the
+ * kernel's own choice, or else the nearest to that choice or to the peer. */
+static unsigned fitness(const struct kith_addr *local, const struct kith_addr *to)
+{
+	const struct kith_addr source = kith_route_source(to);
+	const unsigned to_source =
+		source.family != 0 ? kith_subnet_common_bits(local->ip, source.ip) : 0;
+	const unsigned to_peer = kith_subnet_common_bits(local->ip, to->ip);
+
+	if (look_up(local, to).family == 0)
+		return 0;
+	return 1 + (to_source > to_peer ? to_source : to_peer);
+}
+
+size_t kith_route_listener(const struct kith_listens *l, const struct kith_addr *to)
+{
+	size_t best = l->count, fallback = l->count;
+
+	for (size_t i = 0; i < l->count; i++) {
+		const struct kith_addr *local = &l->all[i].addr;
+
+		if (local->family != to->family)
+			continue;
+		if (kith_addr_is_unspecified(local))
+			return best < l->count ? best : i;
+		if (kith_addr_is_loopback(local) != kith_addr_is_loopback(to))
+			fallback = fallback < i ? fallback : i;
+		else if (best == l->count || fitness(local, to) > fitness(&l->all[best].addr, to))
+			best = i;
+	}
+	return best < l->count ? best : fallback;
 }
 
 /* Returns the cell of the index that holds the address, or the empty cell where it belongs. */

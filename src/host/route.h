@@ -11,8 +11,7 @@
 #ifndef KITH_HOST_ROUTE_H
 #define KITH_HOST_ROUTE_H
 
-#include <kith/types.h>
-#include <stdbool.h>
+#include "host/sockets.h"
 
 struct kith_route {
 	struct kith_addr source; /* without a port */
@@ -47,5 +46,8 @@ void kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_
 const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t family);
 /* Returns the source address of the route to `to`, without a port; family 0 if there is none. */
 struct kith_addr kith_route_source(const struct kith_addr *to);
+/* Returns the index of the socket that sends to `to`, or l->count if its family has none. Only a
+ * choice among several specific addresses takes system calls. */
+size_t kith_route_listener(const struct kith_listens *l, const struct kith_addr *to);
 
 #endif

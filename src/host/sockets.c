@@ -51,6 +51,17 @@ int kith_socket_bind_early(const struct kith_addr *a, int type)
 	return bind_socket(a, type, true);
 }
 
+bool kith_socket_send_from(int fd, const struct kith_addr *a)
+{
+	const struct kith_addr host = kith_addr_make(a->family, a->ip, 0);
+	struct sockaddr_storage s;
+	const socklen_t len = kith_sockaddr_write(&host, &s);
+
+	/* Lets connections to different peers share a port, as they do without bind(2). */
+	(void)kith_socket_set(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
+	return bind(fd, (struct sockaddr *)&s, len) == 0;
+}
+
 void kith_socket_prefer_public(int fd, const struct kith_addr *a)
 {
 	enum { PREFER_SRC_PUBLIC = 2 }; /* from linux/in6.h, which clashes with netinet/in.h */
@@ -219,23 +230,4 @@ void kith_listens_close(struct kith_listens *l)
 	for (size_t i = 0; i < l->count; i++)
 		close_pair(&l->all[i]);
 	l->count = 0;
-}
-
-/* Loopback reaches loopback only, and a socket bound to one address sends from there. */
-size_t kith_listens_source(const struct kith_listens *l, const struct kith_addr *to)
-{
-	size_t fallback = l->count;
-
-	for (size_t i = 0; i < l->count; i++) {
-		const struct kith_addr *local = &l->all[i].addr;
-
-		if (local->family != to->family)
-			continue;
-		if (kith_addr_is_loopback(local) == kith_addr_is_loopback(to) ||
-		    kith_addr_is_unspecified(local))
-			return i;
-		if (fallback == l->count)
-			fallback = i;
-	}
-	return fallback;
 }

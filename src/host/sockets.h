@@ -30,6 +30,8 @@ void kith_socket_prefer_public(int fd, const struct kith_addr *a);
 int kith_socket_bind(const struct kith_addr *a, int type);
 /* The same for an address that this host may get only later. */
 int kith_socket_bind_early(const struct kith_addr *a, int type);
+/* Sets the source address of a socket that is about to connect. The port is ignored. */
+bool kith_socket_send_from(int fd, const struct kith_addr *a);
 bool kith_socket_gossip_options(int fd, const struct kith_addr *a);
 bool kith_socket_set(int fd, int level, int name, int value);
 
@@ -40,8 +42,6 @@ int kith_listens_add(struct kith_listens *l, struct kith_addr a, const struct ki
 /* Returns "; " and advice for that errno value, or "". */
 const char *kith_listen_cure(int error);
 void kith_listens_close(struct kith_listens *l);
-/* Returns the index of the socket that sends to `to`, or l->count if its family has none. */
-size_t kith_listens_source(const struct kith_listens *l, const struct kith_addr *to);
 
 /* Limits TCP packets to 1280 bytes, like datagrams, so that an MTU black hole does no harm. */
 void kith_tcp_short_segments(int fd);

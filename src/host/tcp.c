@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include <config.h>
 #include "host/tcp.h"
+#include "base/addr.h"
 #include "base/check.h"
 #include "base/list.h"
 #include "base/mem.h"
 #include "base/time.h"
+#include "host/route.h"
 #include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
@@ -174,6 +176,18 @@ static enum kith_stream_what failure_of(int error)
 	return error == ECONNREFUSED ? KITH_STREAM_REFUSED : KITH_STREAM_FAILED;
 }
 
+/* Firewalls and policy routes expect the listen address. The kernel chooses if that cannot be used.
+ */
+static void choose_source(const struct kith_listens *l, int fd, const struct kith_addr *to)
+{
+	const size_t i = kith_route_listener(l, to);
+
+	kith_socket_prefer_public(fd, to);
+	if (i < l->count && !kith_addr_is_unspecified(&l->all[i].addr) &&
+	    kith_addr_is_loopback(&l->all[i].addr) == kith_addr_is_loopback(to))
+		(void)kith_socket_send_from(fd, &l->all[i].addr);
+}
+
 static void dial(struct kith_tcp *all, uint64_t id, const struct kith_addr *to)
 {
 	struct sockaddr_storage addr;
@@ -185,7 +199,7 @@ static void dial(struct kith_tcp *all, uint64_t id, const struct kith_addr *to)
 		return;
 	}
 	kith_tcp_short_segments(fd);
-	kith_socket_prefer_public(fd, to);
+	choose_source(all->loop.listens, fd, to);
 	if (connect(fd, (struct sockaddr *)&addr, len) != 0 && errno != EINPROGRESS) {
 		report(all, id, failure_of(errno));
 		close(fd);

@@ -22,6 +22,7 @@ struct kith_tcp;
 struct kith_tcp_loop {
 	struct kith_node *node;
 	struct kith_netwatch *netwatch;
+	const struct kith_listens *listens;
 	const struct kith_loop_turn *turn;
 	/* Each stream has a watcher of this size for the loop, which starts as zeros. */
 	size_t watcher_size;

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include <config.h>
 #include "host/udp.h"
+#include "base/addr.h"
+#include "base/crc.h"
 #include "host/icmp.h"
+#include "host/route.h"
 #include "host/sockaddr.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -9,6 +12,8 @@
 
 enum {
 	BATCH = 8,
+	PATH_SETS = 128,
+	PATH_WAYS = 4,
 	ROOM_BYTES = 1536,  /* longer than any valid datagram, so that a longer one shows */
 	READ_BATCHES = 1024 /* in one turn, so that a flood does not stop the timers */
 };
@@ -21,6 +26,13 @@ struct batch {
 	unsigned count;
 };
 
+/* A cached route to one host. */
+struct path {
+	struct kith_addr to;
+	uint8_t socket;
+	unsigned generation; /* of the routes, when the socket was chosen; 0: never */
+};
+
 struct kith_udp {
 	struct kith_node *node;
 	const struct kith_listens *listens;
@@ -28,6 +40,7 @@ struct kith_udp {
 	kith_udp_filter_f filter;
 	void *ctx;
 	uint64_t dropped;
+	struct path paths[PATH_SETS][PATH_WAYS];
 	unsigned revision;  /* of the advertised address, at the last flush */
 	bool has_output;    /* since the last flush */
 	struct batch in;    /* used within one read */
@@ -73,6 +86,38 @@ void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn
 	}
 }
 
+static struct path *set_of(struct kith_udp *u, const struct kith_addr *to)
+{
+	return u->paths[kith_crc32(to->ip, sizeof to->ip) % PATH_SETS];
+}
+
+static struct path *find_path(struct kith_udp *u, const struct kith_addr *to)
+{
+	struct path *set = set_of(u, to);
+
+	for (struct path *p = set; p < set + PATH_WAYS; p++)
+		if (kith_addr_same_host(&p->to, to))
+			return p;
+	return NULL;
+}
+
+/* A new path replaces the oldest of its set. */
+static struct path *path_to(struct kith_udp *u, const struct kith_addr *to)
+{
+	const unsigned generation = kith_netwatch_generation(u->netwatch);
+	struct path *p = find_path(u, to);
+
+	if (p == NULL) {
+		p = set_of(u, to);
+		memmove(p + 1, p, (PATH_WAYS - 1) * sizeof *p);
+		*p = (struct path){.to = *to};
+	}
+	if (p->generation != generation)
+		p->socket = (uint8_t)kith_route_listener(u->listens, to);
+	p->generation = generation;
+	return p;
+}
+
 static void flush(struct kith_udp *u, size_t socket)
 {
 	const int fd = u->listens->all[socket].udp;
@@ -101,7 +146,7 @@ static void flush(struct kith_udp *u, size_t socket)
 
 void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len)
 {
-	const size_t socket = kith_listens_source(u->listens, to);
+	const size_t socket = path_to(u, to)->socket;
 	struct batch *b;
 	unsigned i;
 

@@ -19,6 +19,11 @@ def wait_right(viewer, host, claim):
         say(f"{advertised(viewer, host)}\n{host.log_tail()}")
 
 
+def reaches(host, peer):
+    ping = host.kith("ping", peer.name).get("rounds", [None])[0]
+    return ping and ping["direct"]["result"] == ping["tcp"]["result"] == "answered"
+
+
 def late_and_changing_network(lab):
     seed, late, fixed = lab.hosts
     lab.admit(lab.hosts)
@@ -234,6 +239,33 @@ def thousands_of_addresses(lab):
     check("a change costs only a few listings", min(costs_s) < 5 * listing_s)
 
 
+def source_addresses(lab):
+    """The peer's firewall admits only the right source."""
+    peer, host = lab.hosts
+    lab.admit(lab.hosts)
+    add_other_cards(host)
+    ip(host, "addr add 10.77.9.2/16 dev kith0", "addr add 10.77.8.2/16 dev kith0")
+    start(peer)
+
+    def sends_from(source, claim, *listens):
+        peer.run("/usr/sbin/nft", "-f", "-", input=f"""flush ruleset
+            table ip t {{ chain c {{ type filter hook input priority 0; ip saddr != {source} drop; }}; }}
+        """)
+        if listens and host.process:
+            host.stop()
+        if listens:
+            start(host, *(f"--set=network.listen={address}" for address in listens))
+        wait_for(lambda: reaches(host, peer), BOUND_S, f"UDP and TCP leave from {claim}")
+
+    sends_from("10.77.9.2", "a card's second address", "10.77.9.2")
+    sends_from("10.77.9.2", "the card that leads to the peer", "192.168.0.2", "10.77.9.2", "10.77.8.2")
+    ip(host, f"route add {peer.address()} dev kith0 src 10.77.8.2")
+    sends_from("10.77.8.2", "the source of a new route")
+    ip(host, "route flush table main", "route add default dev kith0 table 7",
+       "rule add from 10.77.9.2 table 7")
+    sends_from("10.77.9.2", "the only address with a policy route")
+
+
 def behind_nat(lab):
     seed, inner = lab.hosts
     lab.admit(lab.hosts)
@@ -266,4 +298,5 @@ run(scene([late_and_changing_network], hosts=3, cluster=False),
     scene([ipv6_states], hosts=2, cluster=False, families="4"),
     scene([a_floating_address], hosts=2, cluster=False, families="4"),
     scene([thousands_of_addresses], hosts=1, cluster=False, families="4"),
+    scene([source_addresses], hosts=2, cluster=False, families="4", conf=FAST),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf=FAST))

@@ -101,6 +101,7 @@ bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
 	t->tcp = kith_tcp_new(&(struct kith_tcp_loop){
 		.node = host->node,
 		.netwatch = host->netwatch,
+		.listens = listens,
 		.turn = &t->turn,
 		.watcher_size = sizeof(struct watcher),
 		.watch = watch_stream,

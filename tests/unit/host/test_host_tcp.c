@@ -88,14 +88,17 @@ static void await(int fd, short events)
 
 static int setup(void **state)
 {
+	static const struct kith_listens none;
 	const struct kith_addr loopback = {.ip = {127, 0, 0, 1}, .family = 4};
 	struct sockaddr_storage addr;
 	socklen_t len = sizeof addr;
 
 	(void)state;
 	w = (struct world){.turn.number = 1};
-	w.all = kith_tcp_new(&(struct kith_tcp_loop){
-		.turn = &w.turn, .watcher_size = sizeof(struct pollfd), .watch = watch});
+	w.all = kith_tcp_new(&(struct kith_tcp_loop){.listens = &none,
+						     .turn = &w.turn,
+						     .watcher_size = sizeof(struct pollfd),
+						     .watch = watch});
 	w.listener = kith_socket_listen(kith_socket_bind(&loopback, SOCK_STREAM));
 	assert_int_equal(getsockname(w.listener, (struct sockaddr *)&addr, &len), 0);
 	for (int i = 0; i < PEERS; i++) {
