@@ -28,8 +28,8 @@ struct kith_agent_config {
 	size_t size;		      /* sizeof(struct kith_agent_config) */
 	const char *state_dir;	      /* created if absent, and locked while the agent is open */
 	const char *join_file;	      /* identity file or ticket; default: state_dir/cluster.join */
-	const char *listen;	      /* IP[:PORT]; default "[::]:5484", IPv6 and IPv4 */
-	const char *const *advertise; /* up to 4 of IP[:PORT]; default: chosen by the routes */
+	const char *listen;	      /* IP, interface or subnet [:PORT]; default "[::]:5484" */
+	const char *const *advertise; /* up to 4 of the same; default: chosen by the routes */
 	const char *const *seeds;     /* up to 64 of HOST[:PORT], besides those of join_file */
 	const char *const *tags;      /* "KEY=VALUE", KITH_TAGS_MAX bytes when encoded */
 	enum kith_profile profile;    /* default KITH_PROFILE_LAN */

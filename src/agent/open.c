@@ -7,6 +7,7 @@
 #include "files/epoch.h"
 #include "host/clock.h"
 #include "host/identity.h"
+#include "host/rebind.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -124,12 +125,20 @@ static int open_sockets(struct kith_agent *a, struct opening *o)
 	static const struct kith_socket_use gossip = {kith_socket_bind, kith_socket_gossip_options};
 	char text[KITH_ADDR_TEXT_MAX];
 	const char *missing;
-	const int error = kith_listens_add(&a->listens, o->settings.listen, &gossip, &missing);
+	const struct kith_addr *addr = &o->settings.listen.net.addr;
+	int error;
 
+	if (kith_selector_is_pattern(&o->settings.listen)) {
+		kith_rebind_reserve(&a->listens, &o->settings.listen);
+		error = kith_rebind_first(&a->listens);
+		addr = &a->listens.refused;
+	} else {
+		error = kith_listens_add(&a->listens, *addr, &gossip, &missing);
+	}
 	if (error == 0)
 		return 0;
 	kith_report_add(&o->errors, NULL, 0, "cannot listen on %s: %s%s",
-			kith_addr_text(&o->settings.listen, text, sizeof text), strerror(error),
+			kith_addr_text(addr, text, sizeof text), strerror(error),
 			kith_listen_cure(error));
 	return KITH_ESYSTEM;
 }
@@ -139,9 +148,16 @@ static int guard_against_fork(const struct kith_agent *a, struct opening *o)
 	bool is_guarded = kith_fork_guard(a->state.lock_fd);
 
 	for (size_t i = 0; i < a->listens.count && is_guarded; i++)
-		is_guarded = kith_fork_guard(a->listens.all[i].udp) &&
-			     kith_fork_guard(a->listens.all[i].tcp);
+		if (a->listens.all[i].udp >= 0)
+			is_guarded = kith_fork_guard(a->listens.all[i].udp) &&
+				     kith_fork_guard(a->listens.all[i].tcp);
 	return is_guarded ? 0 : refused(o, "start the agent");
+}
+
+static void on_unmatched(void *events, const char *text)
+{
+	if (*text != '\0')
+		kith_agent_warn(events, "%s", text);
 }
 
 static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile profile)
@@ -150,6 +166,8 @@ static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile 
 	const struct kith_advertise_inputs inputs = {
 		.configured = o->settings.advertise,
 		.listens = &a->listens,
+		.on_unmatched = on_unmatched,
+		.ctx = &a->events,
 		.seeds = seeds,
 		.seed_count = kith_seeds_list_addrs(&o->settings.seeds, seeds, KITH_SEEDS_MAX),
 	};

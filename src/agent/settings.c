@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/settings.h"
-#include "base/addr.h"
 #include "base/crc.h"
 
 static int refuse(struct kith_report *r, const char *field, const char *value, const char *problem)
@@ -9,34 +8,26 @@ static int refuse(struct kith_report *r, const char *field, const char *value, c
 	return KITH_EINVAL;
 }
 
-static int read_listen(struct kith_addr *out, const char *text, struct kith_report *r)
+static int read_listen(struct kith_selector *out, const char *text, struct kith_report *r)
 {
-	struct kith_addr with_port;
-
-	if (kith_addr_parse(text, KITH_PORT_DEFAULT, out) == 0) {
-		with_port = kith_addr_make(out->family, out->ip, KITH_PORT_DEFAULT);
-		if (kith_addr_is_unspecified(out) || kith_addr_is_usable(&with_port))
-			return 0;
-	}
-	return refuse(r, "listen", text, "is not a unicast address: use [::]:5484 or 10.0.0.5");
+	if (kith_selector_read_listen(out, text))
+		return 0;
+	return refuse(r, "listen", text,
+		      "is not a unicast address: use [::]:5484, 10.0.0.5, eth1 or 10.0.0.0/24");
 }
 
-static int read_advertise(struct kith_advertised *out, const char *const *list,
+static int read_advertise(struct kith_advertise_setting *out, const char *const *list,
 			  struct kith_report *r)
 {
 	for (; list != NULL && *list != NULL; list++) {
-		struct kith_addr with_port;
-
 		if (out->count == KITH_ADDRS_MAX)
 			return refuse(r, "advertise", *list, "is one too many: give at most 4");
-		if (kith_addr_parse(*list, KITH_PORT_DEFAULT, &with_port) != 0 ||
-		    !kith_addr_is_usable(&with_port) ||
-		    kith_addr_parse(*list, 0, &out->addrs[out->count++]) != 0)
+		if (!kith_selector_read_advertise(&out->all[out->count++], *list))
 			return refuse(r, "advertise", *list,
-				      "cannot be dialled: use an address like 10.0.0.5");
+				      "cannot be dialled: use 10.0.0.5, eth1 or 10.0.0.0/24");
 	}
 	if (out->count == 0)
-		out->count = 1; /* family 0 selects the automatic choice */
+		out->count = 1; /* zeros select the automatic choice */
 	return 0;
 }
 

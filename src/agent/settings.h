@@ -8,8 +8,8 @@
 #include <kith/agent.h>
 
 struct kith_agent_settings {
-	struct kith_addr listen;
-	struct kith_advertised advertise;
+	struct kith_selector listen;
+	struct kith_advertise_setting advertise;
 	struct kith_seeds_list seeds;
 	uint8_t tags[KITH_TAGS_MAX];
 	size_t tags_len;

@@ -57,6 +57,30 @@ static void on_connection(struct kith_poll_source *listener, uint32_t events)
 	}
 }
 
+static bool watch_slot(struct kith_agent *a, size_t i)
+{
+	a->datagrams[i] = (struct kith_poll_source){
+		.fd = a->listens.all[i].udp, .on_ready = on_datagrams, .ctx = a, .is_urgent = true};
+	a->listeners[i] = (struct kith_poll_source){
+		.fd = a->listens.all[i].tcp, .on_ready = on_connection, .ctx = a};
+	return kith_poller_watch(&a->poller, &a->datagrams[i], EPOLLIN) &&
+	       kith_poller_watch(&a->poller, &a->listeners[i], EPOLLIN);
+}
+
+static bool on_rebind(void *ctx, size_t i, bool is_open)
+{
+	struct kith_agent *a = ctx;
+	const struct kith_listen *l = &a->listens.all[i];
+
+	if (is_open)
+		return kith_fork_guard(l->udp) && kith_fork_guard(l->tcp) && watch_slot(a, i);
+	kith_poller_watch(&a->poller, &a->datagrams[i], 0);
+	kith_poller_watch(&a->poller, &a->listeners[i], 0);
+	kith_fork_release(l->udp);
+	kith_fork_release(l->tcp);
+	return true;
+}
+
 bool kith_agent_transport_start(struct kith_agent *a)
 {
 	a->udp = kith_udp_new(a->node, &a->listens, a->netwatch, NULL, NULL);
@@ -71,17 +95,11 @@ bool kith_agent_transport_start(struct kith_agent *a)
 	});
 	if (a->udp == NULL || a->tcp == NULL)
 		return false;
-	for (size_t i = 0; i < a->listens.count; i++) {
-		a->datagrams[i] = (struct kith_poll_source){.fd = a->listens.all[i].udp,
-							    .on_ready = on_datagrams,
-							    .ctx = a,
-							    .is_urgent = true};
-		a->listeners[i] = (struct kith_poll_source){
-			.fd = a->listens.all[i].tcp, .on_ready = on_connection, .ctx = a};
-		if (!kith_poller_watch(&a->poller, &a->datagrams[i], EPOLLIN) ||
-		    !kith_poller_watch(&a->poller, &a->listeners[i], EPOLLIN))
+	a->listens.watch = on_rebind;
+	a->listens.ctx = a;
+	for (size_t i = 0; i < a->listens.count; i++)
+		if (a->listens.all[i].udp >= 0 && !watch_slot(a, i))
 			return false;
-	}
 	return true;
 }
 
@@ -93,7 +111,8 @@ kith_us kith_agent_transport_tick(struct kith_agent *a)
 	if (a->accept_due <= now) {
 		a->accept_due = KITH_NEVER;
 		for (size_t i = 0; i < a->listens.count; i++)
-			if (!kith_poller_watch(&a->poller, &a->listeners[i], EPOLLIN))
+			if (a->listens.all[i].tcp >= 0 &&
+			    !kith_poller_watch(&a->poller, &a->listeners[i], EPOLLIN))
 				a->accept_due = now + KITH_TCP_ACCEPT_PAUSE_US;
 	}
 	return kith_us_min(a->accept_due, kith_tcp_tick(a->tcp));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/addresses.h"
+#include "query/state/problems.h"
 
 static void on_choice(void *log, const struct kith_addr *chosen, const char *others)
 {
@@ -8,16 +9,28 @@ static void on_choice(void *log, const struct kith_addr *chosen, const char *oth
 			 kith_f_text("others", others));
 }
 
-struct kith_advertise_inputs
-kith_addresses_inputs(const struct kith_conf *c, const struct kith_listens *l, struct kith_log *log)
+static void on_unmatched(void *log, const char *text)
+{
+	const char *code = kith_problem_code(KITH_PROBLEM_ADDRESS_UNMATCHED);
+
+	if (*text != '\0')
+		kith_log(log, NETWORK_PROBLEM, kith_f_text("code", code), kith_f_text("why", text),
+			 kith_f_text("cure", "bring the address up, or correct the setting"));
+	else
+		kith_log(log, NETWORK_CLEARED, kith_f_text("code", code));
+}
+
+struct kith_advertise_inputs kith_addresses_inputs(const struct kith_conf *c,
+						   struct kith_listens *l, struct kith_log *log)
 {
 	const enum kith_option_id id = KITH_OPTION_NETWORK_ADVERTISE;
-	struct kith_advertise_inputs in = {.listens = l, .on_choice = on_choice, .ctx = log};
+	struct kith_advertise_inputs in = {
+		.listens = l, .on_choice = on_choice, .on_unmatched = on_unmatched, .ctx = log};
 
 	in.configured.count = (uint8_t)kith_conf_count(c, id);
 	for (size_t i = 0; i < in.configured.count; i++)
-		in.configured.addrs[i] =
-			kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
+		in.configured.all[i] =
+			kith_option_selector(&kith_options[id], kith_conf_item(c, id, i));
 	return in;
 }
 

@@ -10,8 +10,7 @@
 
 /* Returns the configured inputs of the address choice, without seeds. log may be NULL. */
 struct kith_advertise_inputs kith_addresses_inputs(const struct kith_conf *c,
-						   const struct kith_listens *l,
-						   struct kith_log *log);
+						   struct kith_listens *l, struct kith_log *log);
 /* Creates d->seeder and d->host.netwatch. Either stays NULL without memory. */
 void kith_addresses_start(struct kith_daemon *d);
 void kith_addresses_stop(struct kith_daemon *d);

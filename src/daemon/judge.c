@@ -143,6 +143,8 @@ static int make_node(struct trial *t)
 				"found no address that other hosts can reach; set one");
 		return 78;
 	}
+	if (own.unmatched.text[0] != '\0' && (t->mode & (CHECK | BIND)))
+		kith_report_add(t->hints, NULL, 0, "network.%s", own.unmatched.text);
 	/* An expired member may need new seeds or keys to receive its renewal. */
 	if (keeps(t, KITH_OPTION_CLUSTER_JOIN_FILE) && unix_ms > last_valid_unix_ms)
 		unix_ms = last_valid_unix_ms;

@@ -220,7 +220,12 @@ static void problems(void *ctx, struct kith_condition *s)
 	struct kith_daemon *d = ctx;
 	const char *fault = kith_drill_describe(d);
 	const char *unresolved = kith_seeder_unresolved(d->seeder);
+	const struct kith_unmatched *unmatched = kith_netwatch_unmatched(d->host.netwatch);
 
+	if (unmatched->text[0] != '\0')
+		kith_problem(s, KITH_PROBLEM(ADDRESS_UNMATCHED, .is_note = !unmatched->is_total,
+					     .hint = unmatched->is_total ? NULL : "another value is in use"),
+			     "network.%s", unmatched->text);
 	if (fault != NULL)
 		kith_problem(s, KITH_PROBLEM(CHAOS), "%s", fault);
 	if (d->counters.reload_failed != 0)

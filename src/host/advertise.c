@@ -2,7 +2,8 @@
 #include "host/advertise.h"
 #include "base/addr.h"
 #include "base/text.h"
-#include "host/route.h"
+#include "files/seed.h"
+#include "host/rebind.h"
 #include <kith/service.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +24,8 @@ enum { SUBNET_BYTES = 8 };
 static bool is_served(const struct kith_advertise_inputs *in, const struct kith_addr *a)
 {
 	for (size_t i = 0; i < in->listens->count; i++)
-		if (in->listens->all[i].addr.family == a->family)
+		if (in->listens->all[i].addr.family == a->family ||
+		    in->listens->patterns[i].net.addr.family == a->family)
 			return true;
 	return false;
 }
@@ -248,9 +250,11 @@ static struct kith_addr choose(const struct kith_routes *r, uint8_t family, bool
 	return best->source;
 }
 
-/* [::] opens IPv6 and then IPv4. The operator wrote every other order. */
+/* [::] and an interface open IPv6 and then IPv4. The operator wrote every other order. */
 static bool is_pair(const struct kith_listens *l, size_t i)
 {
+	if (l->patterns[i].kind == KITH_SELECT_INTERFACE)
+		return l->patterns[i].net.addr.family == 6;
 	return i + 1 < l->count && l->all[i].addr.family == 6 &&
 	       kith_addr_is_unspecified(&l->all[i].addr) && kith_addr_is_unspecified(&l->all[i + 1].addr);
 }
@@ -266,19 +270,109 @@ static void add_auto(struct kith_advertised *out, const struct kith_advertise_in
 		     const struct kith_routes *r, bool is_on_loopback)
 {
 	const bool prefers_ipv6 = is_ipv6_first(&out->order, in, r);
-	struct kith_advertised loopback = {.order = out->order};
+	struct kith_advertised loopback = {0};
 
 	for (size_t i = 0; i < in->listens->count; i++) {
 		const struct kith_addr *bound = listener_at(in->listens, i, prefers_ipv6);
-		const struct kith_addr a = kith_addr_is_unspecified(bound)
+		const struct kith_addr a = bound->family != 0 && kith_addr_is_unspecified(bound)
 						   ? choose(r, bound->family, is_on_loopback, in)
 						   : *bound;
 
 		add(kith_addr_is_loopback(&a) ? &loopback : out, a, bound->port);
 	}
 	/* Others cannot use a loopback address beside a real one. */
-	if (out->count == 0)
-		*out = loopback;
+	if (out->count == 0) {
+		memcpy(out->addrs, loopback.addrs, sizeof out->addrs);
+		out->count = loopback.count;
+	}
+}
+
+static void report_unmatched(struct kith_unmatched *u, const char *setting,
+			     const struct kith_selector *pattern, const struct kith_routes *r)
+{
+	struct kith_text t;
+
+	if (u->is_total)
+		return; /* the listeners are the cause */
+	kith_text_init(&t, u->text, sizeof u->text);
+	kith_text_str(&t, setting);
+	kith_text_selector(&t, pattern);
+	kith_text_str(&t, " matches no usable address; this host has ");
+	kith_text_routes(&t, r);
+}
+
+/* Only an address with a listener can match. */
+static void add_matches(struct kith_advertised *out, const struct kith_advertise_inputs *in,
+			const struct kith_routes *r, const struct kith_selector *pattern)
+{
+	const bool prefers_ipv6 = is_ipv6_first(&out->order, in, r);
+	bool has_match = false;
+
+	for (size_t i = 0; i < in->listens->count; i++) {
+		const struct kith_addr *bound = listener_at(in->listens, i, prefers_ipv6);
+		struct kith_addr a = *bound;
+
+		if (kith_addr_is_unspecified(bound))
+			a = kith_routes_select(r, pattern, bound->family, NULL);
+		if (!kith_routes_matches(r, pattern, &a))
+			continue;
+		has_match = true;
+		a.port = pattern->net.addr.port;
+		add(out, a, bound->port);
+	}
+	if (!has_match)
+		report_unmatched(&out->unmatched, "advertise = ", pattern, r);
+}
+
+/* Reports a pattern without a socket. Returns the port of the first open listener. */
+static uint16_t check_listeners(struct kith_unmatched *u, const struct kith_listens *l,
+				const struct kith_routes *r)
+{
+	char addr[KITH_ADDR_TEXT_MAX];
+	uint16_t port = 0;
+
+	for (size_t i = 0; i < l->count; i++) {
+		const struct kith_selector *pattern = &l->patterns[i];
+
+		port = port != 0 ? port : l->all[i].addr.port;
+		if (kith_selector_is_pattern(pattern) &&
+		    kith_routes_select(r, pattern, 4, NULL).family == 0 &&
+		    kith_routes_select(r, pattern, 6, NULL).family == 0)
+			report_unmatched(u, "listen = ", pattern, r);
+	}
+	if (l->error != 0)
+		snprintf(u->text, sizeof u->text, "listen: cannot listen on %s: %s%s",
+			 kith_addr_print(&l->refused, addr, sizeof addr), strerror(l->error),
+			 kith_listen_cure(l->error));
+	u->is_total = port == 0;
+	return port != 0 ? port : KITH_PORT_DEFAULT;
+}
+
+static bool has_pattern(const struct kith_advertise_inputs *in)
+{
+	for (size_t i = 0; i < in->configured.count; i++)
+		if (kith_selector_is_pattern(&in->configured.all[i]))
+			return true;
+	return kith_rebind_has_slots(in->listens);
+}
+
+static void add_configured(struct kith_advertised *out, const struct kith_advertise_inputs *in,
+			   const struct kith_routes *r, bool is_on_loopback)
+{
+	const uint16_t port = check_listeners(&out->unmatched, in->listens, r);
+
+	for (size_t i = 0; i < in->configured.count && !out->unmatched.is_total; i++) {
+		const struct kith_selector *s = &in->configured.all[i];
+
+		if (s->kind == KITH_SELECT_AUTO)
+			add_auto(out, in, r, is_on_loopback);
+		else if (s->kind == KITH_SELECT_ADDRESS)
+			add(out, s->net.addr, port);
+		else
+			add_matches(out, in, r, s);
+	}
+	out->unmatched.is_total |= out->unmatched.text[0] != '\0' &&
+				   (out->count == 0 || kith_addr_is_loopback(&out->addrs[0]));
 }
 
 bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in)
@@ -294,13 +388,15 @@ bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inp
 	is_on_loopback &= !routes.has_remote && !routes.has_votes;
 	/* No route leads to any peer, as between two DHCP leases. Another address would be no better. */
 	is_offline = own->count > 0 && !kith_addr_is_loopback(&own->addrs[0]) && routes.has_remote &&
-		     !routes.has_votes;
-	for (size_t i = 0; i < in->configured.count && !is_offline; i++) {
-		if (in->configured.addrs[i].family == 0)
-			add_auto(&next, in, &routes, is_on_loopback);
-		else
-			add(&next, in->configured.addrs[i], in->listens->all[0].addr.port);
-	}
+		     !routes.has_votes && !has_pattern(in);
+	if (in->may_rebind)
+		kith_rebind(in->listens, &routes);
+	if (!is_offline)
+		add_configured(&next, in, &routes, is_on_loopback);
+	/* A node cannot start without an address. It stays muted, so no peer learns this one. */
+	if (own->count == 0 && next.count == 0 && next.unmatched.is_total)
+		add(&next, (struct kith_addr){.family = 4, .ip = {127, 0, 0, 1}}, KITH_PORT_DEFAULT);
+	own->unmatched = next.unmatched;
 	kith_routes_free(&routes);
 	if (next.count > 0)
 		*own = next;

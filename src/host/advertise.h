@@ -17,22 +17,37 @@ struct kith_family_order {
 	uint8_t of_members; /* 6 while most members list IPv6 first; after that 4, which is final */
 };
 
+/* An interface or a subnet of the settings that yields no address. */
+struct kith_unmatched {
+	char text[480]; /* starts with "listen" or "advertise"; or is empty */
+	bool is_total; /* no other value of the setting yields one */
+};
+
+struct kith_advertise_setting {
+	struct kith_selector all[KITH_ADDRS_MAX];
+	uint8_t count;
+};
+
 struct kith_advertised {
 	struct kith_addr addrs[KITH_ADDRS_MAX];
 	uint8_t count;
 	struct kith_family_order order;
+	struct kith_unmatched unmatched;
 };
 
 /* The inputs of the choice. All pointers are borrowed. */
 struct kith_advertise_inputs {
-	struct kith_advertised configured; /* family 0 stands for `auto` */
-	const struct kith_listens *listens;
+	struct kith_advertise_setting configured;
+	struct kith_listens *listens;
+	bool may_rebind; /* the listeners follow their patterns first; see host/rebind.h */
 	const struct kith_addr *seeds;
 	size_t seed_count;
 	const struct kith_node *node; /* NULL before the start */
 	struct kith_addr caller;      /* the other end of the last connection while alone; or zero */
 	/* Reports a new choice among several local addresses; may be NULL. */
 	void (*on_choice)(void *ctx, const struct kith_addr *chosen, const char *others);
+	/* The watcher reports the start of a kith_unmatched, and its end as ""; may be NULL. */
+	void (*on_unmatched)(void *ctx, const char *text);
 	void *ctx;
 	/* Walks the addresses of each local service, from *cursor = 0, and returns false at the end.
 	 * NULL stands for the services that the node publishes. */

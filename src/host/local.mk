@@ -16,6 +16,8 @@ libkith_host_la_SOURCES = \
 	%D%/identity.h \
 	%D%/lookup.c \
 	%D%/lookup.h \
+	%D%/rebind.c \
+	%D%/rebind.h \
 	%D%/renewal.c \
 	%D%/renewal.h \
 	%D%/netlink.c \
@@ -30,6 +32,8 @@ libkith_host_la_SOURCES = \
 	%D%/saver.h \
 	%D%/seeds.c \
 	%D%/seeds.h \
+	%D%/selector.c \
+	%D%/selector.h \
 	%D%/snapshot.c \
 	%D%/snapshot.h \
 	%D%/sockaddr.c \

@@ -143,6 +143,15 @@ enum kith_served kith_netwatch_serve(struct kith_netwatch *w, struct kith_addr a
 	return KITH_SERVED;
 }
 
+static void note_unmatched(struct kith_netwatch *w, const struct kith_unmatched *u)
+{
+	if (w->inputs.on_unmatched != NULL &&
+	    (*u->text == '\0') != (*w->own.unmatched.text == '\0'))
+		w->inputs.on_unmatched(w->inputs.ctx, u->text);
+	w->own.unmatched = *u;
+	w->inputs.listens->is_muted = u->is_total;
+}
+
 static void choose(struct kith_netwatch *w, bool may_wait)
 {
 	struct kith_advertised next = w->own;
@@ -152,7 +161,8 @@ static void choose(struct kith_netwatch *w, bool may_wait)
 	kith_node_view(w->node, &view);
 	w->inputs.is_known |= view.started && !is_unknown(w);
 	w->inputs.seeds = kith_seeder_addrs(w->seeder, &w->inputs.seed_count);
-	if (!kith_advertise(&next, &w->inputs) || w->netlink_fd < 0)
+	if (!kith_advertise(&next, &w->inputs) || w->netlink_fd < 0 ||
+	    w->inputs.listens->error != 0)
 		schedule(w, poll_us);
 	w->generation++;
 	w->own.order = next.order;
@@ -160,6 +170,7 @@ static void choose(struct kith_netwatch *w, bool may_wait)
 	if (!is_same && may_wait && w->netlink_fd >= 0 && put_off(w))
 		return;
 	w->waits = 0;
+	note_unmatched(w, &next.unmatched);
 	w->changed_at = w->settled;
 	if (!announce_choice(w, next) || is_same)
 		return;
@@ -232,7 +243,9 @@ void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *pe
 		return;
 	w->last_source = source;
 	w->inputs.caller = *peer;
+	w->inputs.may_rebind = false; /* the caller may be accepting from a listener */
 	kith_netwatch_choose(w);
+	w->inputs.may_rebind = true;
 }
 
 void kith_netwatch_sending(struct kith_netwatch *w)
@@ -250,6 +263,11 @@ void kith_netwatch_sending(struct kith_netwatch *w)
 unsigned kith_netwatch_revision(const struct kith_netwatch *w)
 {
 	return w->revision;
+}
+
+const struct kith_unmatched *kith_netwatch_unmatched(const struct kith_netwatch *w)
+{
+	return &w->own.unmatched;
 }
 
 unsigned kith_netwatch_generation(const struct kith_netwatch *w)
@@ -293,6 +311,7 @@ struct kith_netwatch *kith_netwatch_new(struct kith_node *node,
 	w->ctx = ctx;
 	w->inputs = *inputs;
 	w->inputs.node = node;
+	w->inputs.may_rebind = true;
 	w->inputs.seeds = NULL; /* each choice asks the seeder */
 	kith_node_self(node, &self);
 	memcpy(w->own.addrs, self.addrs, sizeof w->own.addrs);

@@ -49,6 +49,7 @@ void kith_netwatch_connected(struct kith_netwatch *w, const struct kith_addr *pe
 void kith_netwatch_sending(struct kith_netwatch *w);
 /* Rises when such a host replaces its address, or is about to. Earlier output names the old one. */
 unsigned kith_netwatch_revision(const struct kith_netwatch *w);
+const struct kith_unmatched *kith_netwatch_unmatched(const struct kith_netwatch *w);
 /* Starts at 1, and rises whenever routes or sockets may have changed. */
 unsigned kith_netwatch_generation(const struct kith_netwatch *w);
 /* Returns a time that advances when interfaces or routes have changed, and the advertised addresses

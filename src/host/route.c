@@ -18,6 +18,7 @@
 
 enum {
 	UNLISTED_MAX = 8, /* sources that only a route shows, as where netlink is forbidden */
+	LISTED_MAX = 6,	  /* addresses in a message */
 	CELLS_PER_ROUTE = 2
 };
 
@@ -305,4 +306,66 @@ const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t f
 			rejected = route;
 	}
 	return best;
+}
+
+static unsigned interface_of(const struct kith_selector *pattern)
+{
+	return pattern->kind == KITH_SELECT_INTERFACE ? if_nametoindex(pattern->interface) : 0;
+}
+
+static bool matches(const struct kith_route *route, const struct kith_selector *pattern,
+		    unsigned interface)
+{
+	if (route == NULL || route->is_unusable)
+		return false;
+	if (pattern->kind == KITH_SELECT_SUBNET)
+		return kith_subnet_has(&pattern->net, &route->source);
+	return interface != 0 && route->interface == interface;
+}
+
+bool kith_routes_matches(const struct kith_routes *r, const struct kith_selector *pattern,
+			 const struct kith_addr *a)
+{
+	return matches(find(r, a), pattern, interface_of(pattern));
+}
+
+struct kith_addr kith_routes_select(const struct kith_routes *r,
+				    const struct kith_selector *pattern, uint8_t family,
+				    const struct kith_addr *held)
+{
+	const unsigned interface = interface_of(pattern);
+	const struct kith_route *best = NULL, *kept = NULL;
+
+	for (const struct kith_route *route = r->all; route < r->all + r->count; route++) {
+		if (route->source.family != family || !matches(route, pattern, interface))
+			continue;
+		if (kept == NULL &&
+		    (held != NULL ? kith_addr_same_host(held, &route->source) : route->is_current))
+			kept = route;
+		if (best == NULL ||
+		    (route->is_expiring != best->is_expiring ? best->is_expiring
+							     : rank(route) > rank(best)))
+			best = route;
+	}
+	if (kept != NULL && kept->interface == best->interface && !kept->is_expiring)
+		best = kept;
+	return best != NULL ? best->source : (struct kith_addr){0};
+}
+
+void kith_text_routes(struct kith_text *t, const struct kith_routes *r)
+{
+	char addr[KITH_ADDR_TEXT_MAX], name[IF_NAMESIZE];
+	size_t count = 0;
+
+	for (const struct kith_route *route = r->all; route < r->all + r->count; route++) {
+		if (route->is_unusable || ++count > LISTED_MAX)
+			continue;
+		kith_text_str(t, count > 1 ? ", " : "");
+		kith_text_str(t, kith_addr_print(&route->source, addr, sizeof addr));
+		if (if_indextoname(route->interface, name) != NULL) {
+			kith_text_str(t, " on ");
+			kith_text_str(t, name);
+		}
+	}
+	kith_text_str(t, count == 0 ? "none" : count > LISTED_MAX ? " and more" : "");
 }

@@ -44,6 +44,16 @@ void kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_
 		      bool is_only);
 /* Returns the address to advertise for family 4 or 6; NULL if none leads to the cluster. */
 const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t family);
+/* Returns whether an interface or a subnet covers this local address. */
+bool kith_routes_matches(const struct kith_routes *r, const struct kith_selector *pattern,
+			 const struct kith_addr *a);
+/* Returns the best match in a family, or family 0. No other address of its interface displaces
+ * `held`, for which NULL stands for the advertised addresses. */
+struct kith_addr kith_routes_select(const struct kith_routes *r,
+				    const struct kith_selector *pattern, uint8_t family,
+				    const struct kith_addr *held);
+/* Appends the usable addresses with their interfaces. */
+void kith_text_routes(struct kith_text *t, const struct kith_routes *r);
 /* Returns the source address of the route to `to`, without a port; family 0 if there is none. */
 struct kith_addr kith_route_source(const struct kith_addr *to);
 /* Returns the index of the socket that sends to `to`, or l->count if its family has none. Only a

@@ -3,8 +3,7 @@
 #ifndef KITH_HOST_SOCKETS_H
 #define KITH_HOST_SOCKETS_H
 
-#include <kith/types.h>
-#include <stdbool.h>
+#include "host/selector.h"
 
 enum { KITH_LISTENS_MAX = 4 }; /* configured addresses; [::] opens two */
 
@@ -16,6 +15,16 @@ struct kith_listen {
 struct kith_listens {
 	struct kith_listen all[2 * KITH_LISTENS_MAX];
 	size_t count;
+
+	/* The rest is for gossip on an interface or a subnet; see host/rebind.h. */
+	struct kith_selector patterns[2 * KITH_LISTENS_MAX]; /* zeros for a fixed address */
+	/* Follows the opening of a slot, and precedes its close. Returns false with errno. */
+	bool (*watch)(void *ctx, size_t slot, bool is_open);
+	void *ctx;
+	int error; /* why `refused` could not be opened, or 0 */
+	struct kith_addr refused;
+	bool is_dry_run; /* slots get addresses, but no sockets */
+	bool is_muted;	 /* the member waits for a matching address, and must not talk to peers */
 };
 
 /* How to open the sockets of one protocol. Both functions set errno on failure. */

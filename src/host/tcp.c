@@ -192,8 +192,10 @@ static void dial(struct kith_tcp *all, uint64_t id, const struct kith_addr *to)
 {
 	struct sockaddr_storage addr;
 	const socklen_t len = kith_sockaddr_write(to, &addr);
-	const int fd = socket(addr.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int fd = -1;
 
+	if (!all->loop.listens->is_muted)
+		fd = socket(addr.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0) {
 		report(all, id, KITH_STREAM_FAILED);
 		return;
@@ -263,7 +265,7 @@ void kith_tcp_adopt(struct kith_tcp *all, int fd)
 {
 	const struct kith_addr from = kith_sockaddr_peer(fd);
 
-	if (from.family == 0) {
+	if (from.family == 0 || all->loop.listens->is_muted) {
 		close(fd);
 		return;
 	}

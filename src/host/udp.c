@@ -150,7 +150,7 @@ void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t
 	struct batch *b;
 	unsigned i;
 
-	if (socket == u->listens->count || len > ROOM_BYTES) {
+	if (socket == u->listens->count || u->listens->is_muted || len > ROOM_BYTES) {
 		u->dropped++;
 		return;
 	}

@@ -144,12 +144,12 @@ tests_fuzz_fuzz_hcl_LDADD = libkith_json.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_hcl.in
 
 fuzz_programs += %D%/fuzz_environment
-tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_files.la libkith_query.la libkith_json.la \
-	$(fuzz_ldadd)
+tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_host.la libkith_files.la libkith_query.la \
+	libkith_json.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_environment.in
 
 fuzz_programs += %D%/fuzz_hosts
-tests_fuzz_fuzz_hosts_LDADD = libkith_daemon.la libkith_host.la $(tests_fuzz_fuzz_environment_LDADD)
+tests_fuzz_fuzz_hosts_LDADD = $(tests_fuzz_fuzz_environment_LDADD)
 EXTRA_DIST += %D%/fuzz_hosts.in
 
 fuzz_programs += %D%/fuzz_names

@@ -4,10 +4,11 @@
 
 import pathlib
 import resource
+import subprocess
 import time
 
-from datacenter import add_other_cards, advertised, ip, kith, plug, problems, start, unplug
-from lab import BOUND_S, KITH, check, run, say, scene, wait_for
+from datacenter import add_other_cards, advertised, ip, kith, plug, problems, reaches, start, unplug
+from lab import BOUND_S, KITH, KITHD, check, run, say, scene, wait_for
 
 SETTLE_S = 0.25  # delay_us in host/netwatch.c
 FAST = "[timing]\nprofile = local\n"
@@ -17,11 +18,6 @@ def wait_right(viewer, host, claim):
     right = {host.seed(family).replace("::0:", "::") for family in host.families}
     if wait_for(lambda: advertised(viewer, host) == right, BOUND_S, claim) is None:
         say(f"{advertised(viewer, host)}\n{host.log_tail()}")
-
-
-def reaches(host, peer):
-    ping = host.kith("ping", peer.name).get("rounds", [None])[0]
-    return ping and ping["direct"]["result"] == ping["tcp"]["result"] == "answered"
 
 
 def late_and_changing_network(lab):
@@ -266,6 +262,66 @@ def source_addresses(lab):
     sends_from("10.77.9.2", "the only address with a policy route")
 
 
+def check_settings(host, *options):
+    with host.spawn(KITHD, "--check", "-c", host.conf, "--state", host.state, "--socket", host.socket,
+                    *options, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+        return process.communicate(timeout=BOUND_S)[0], process.returncode
+
+
+def interfaces_and_subnets(lab):
+    """Until the match appears, the seed is in reach through an address that does not match."""
+    seed, *hosts = lab.hosts
+    lab.admit(lab.hosts)
+    start(seed)
+    for host, (key, value, port) in zip(hosts, (
+            ("advertise", "lan0", ""), ("advertise", "10.77.8.0/23", ":5484"),
+            ("listen", "lan0", ":7000"), ("listen", "10.77.8.0/23", ""))):
+        option, n = f"--set=network.{key}={value}{port}", host.index
+        text = f"network.{key} = {value} matches no usable address; this host has {host.address()} on kith0"
+
+        def moves_to(address, claim):
+            addrs = [address] + [f"[fd77::8:{n}]"] * (value == "lan0")
+            wait_for(lambda: seed.kith("why", host.name).get("member", {}).get("addrs")
+                     == [a + (port or ":5484") for a in addrs] and reaches(seed, host), BOUND_S, claim)
+
+        said, code = check_settings(host, option)
+        check(f"{key} = {value}: kithd --check warns", code == 0 and text in said, said)
+        start(host, option)
+        wait_for(lambda: host.stats("node.joins_failed"), BOUND_S, "kithd starts, and does not join")
+        found = problems(host)["address_unmatched"]
+        check("the status lists the addresses", text in found["message"] and not found["note"], found)
+        ip(host, "link add lan0 up type bridge", f"addr add 10.77.8.{n}/32 dev lan0",
+           f"addr add fd77::8:{n}/128 dev lan0 nodad")
+        moves_to(f"10.77.8.{n}", "it takes a late address")
+        ip(host, f"addr del 10.77.8.{n}/32 dev lan0", f"addr add 10.77.9.{n}/32 dev lan0")
+        moves_to(f"10.77.9.{n}", "it follows a change")
+        check("the problem has ended", "address_unmatched" not in problems(host))
+        check("a reload works", host.kith("reload")["ok"])
+    check("the seed never saw loopback", "addr=127." not in seed.log_tail(1000).split("node.started")[1])
+
+
+def listeners_of_patterns(lab):
+    host, = lab.hosts
+    lab.admit([host])
+    options = [f"--set=network.listen={value}" for value in ("kith0", "10.77.0.0/24", "10.5.0.0/24")]
+    said, code = check_settings(host, *options, "--set=network.listen=0.0.0.0")
+    check("kithd --check finds a clash with a wildcard", code == 78, said)
+    start(host, *options)
+    check("two values may match one address", advertised(host, host) == {host.seed()})
+    check("a spare value is only a note", problems(host)["address_unmatched"]["note"])
+    host.pause()
+    ip(host, "addr add 10.5.0.1/24 dev kith0")
+    with host.spawn("python3", "-uc",
+                    "import socket; s = socket.create_server(('10.5.0.1', 5484)); input('\\n')",
+                    stdin=subprocess.PIPE, stdout=subprocess.PIPE) as squatter:
+        squatter.stdout.readline()
+        host.resume()
+        wait_for(lambda: "another program has the port" in problems(host)["address_unmatched"]["message"],
+                 BOUND_S, "the status reports a port in use")
+        squatter.kill()
+    wait_for(lambda: advertised(host, host) == {host.seed(), "10.5.0.1:5484"}, BOUND_S, "kithd tries again")
+
+
 def behind_nat(lab):
     seed, inner = lab.hosts
     lab.admit(lab.hosts)
@@ -299,4 +355,6 @@ run(scene([late_and_changing_network], hosts=3, cluster=False),
     scene([a_floating_address], hosts=2, cluster=False, families="4"),
     scene([thousands_of_addresses], hosts=1, cluster=False, families="4"),
     scene([source_addresses], hosts=2, cluster=False, families="4", conf=FAST),
+    scene([interfaces_and_subnets], hosts=5, cluster=False, conf=FAST),
+    scene([listeners_of_patterns], hosts=1, cluster=False, families="4"),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf=FAST))

@@ -7,7 +7,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from datacenter import SEED_NAME, NameServer, add_other_cards, advertised, ip, start
+from datacenter import SEED_NAME, NameServer, add_other_cards, advertised, ip, reaches, start
 from lab import BOUND_S, BUILD, run, scene, wait_for
 
 SOURCE = Path(__file__).resolve().parents[2]
@@ -22,11 +22,11 @@ def build(lab, source):
     return program
 
 
-def start_member(lab, host):
+def start_member(lab, host, *listen):
     program = build(lab, "contrib/examples/member.c")
     with open(host.log, "ab") as log:
         host.process = host.spawn(*host.wrapper, program, f"{host.state}/cluster.join", host.state,
-                                  stdout=log, stderr=log)
+                                  *listen, stdout=log, stderr=log)
 
 
 def late_seed_name(lab):
@@ -40,6 +40,18 @@ def late_seed_name(lab):
         dns.publish([daemon])
         wait_for(lambda: advertised(daemon, agent) == {agent.seed()}, BOUND_S,
                  "it joins once the name resolves, with the address that leads to the seed")
+
+
+def a_subnet_to_listen_on(lab):
+    daemon, agent = lab.hosts
+    lab.admit(lab.hosts)
+    start(daemon)
+    start_member(lab, agent, "10.77.2.0/23")
+    wait_for(lambda: "matches no usable address" in agent.log_tail(), BOUND_S, "the agent warns")
+    for subnets, claim in (2, "it listens on a late address"), (1, "and follows a change"):
+        agent.move(subnets)
+        wait_for(lambda: advertised(daemon, agent) == {agent.seed()} and reaches(daemon, agent),
+                 BOUND_S, claim)
 
 
 def ipv6_only(lab):
@@ -93,5 +105,6 @@ if Path(BUILD, ".libs/libkith.so").exists():
     run(scene([late_seed_name], hosts=2, families="4", cluster=False),
         scene([a_floating_address], hosts=2, families="4", cluster=False),
         scene([forgotten_everywhere], hosts=3, families="4", cluster=False),
+        scene([a_subnet_to_listen_on], hosts=2, families="4", cluster=False),
         scene([ipv6_only], hosts=2, families="6", cluster=False))
 print("1..0 # SKIP by design: no shared library was built")

@@ -46,6 +46,11 @@ def advertised(viewer, host):
     return set(viewer.kith("why", host.name).get("member", {}).get("addrs", []))
 
 
+def reaches(host, peer):
+    ping = host.kith("ping", peer.name).get("rounds", [None])[0]
+    return ping and ping["direct"]["result"] == ping["tcp"]["result"] == "answered"
+
+
 def problems(host):
     return {problem["code"]: problem for problem in host.kith("status").get("problems", [])}
 

@@ -222,28 +222,41 @@ static const char *judge_line(const struct kith_option *o, const char *text)
 struct kith_addr kith_option_addr(const struct kith_option *o, const char *text)
 {
 	struct kith_addr a = {0};
-	bool good = true; /* it was judged before */
+	const bool good = scan_listen(o, text, &a);
 
-	if (o->type != KITH_TYPE_ADVERTISE)
-		good = scan_listen(o, text, &a);
-	else if (strcmp(text, "auto") != 0)
-		good = kith_addr_scan(text, 0, &a) == 0;
-	KITH_ASSERT(good);
+	KITH_ASSERT(good); /* it was judged before */
 	return a;
+}
+
+static bool scan_selector(const struct kith_option *o, const char *text, struct kith_selector *s)
+{
+	if (o->type == KITH_TYPE_ADVERTISE)
+		return kith_selector_read_advertise(s, text);
+	return o == &kith_options[KITH_OPTION_NETWORK_LISTEN] && kith_selector_read_listen(s, text) &&
+	       kith_selector_is_pattern(s);
+}
+
+struct kith_selector kith_option_selector(const struct kith_option *o, const char *text)
+{
+	struct kith_selector s;
+
+	if (scan_selector(o, text, &s))
+		return s;
+	return (struct kith_selector){.kind = KITH_SELECT_ADDRESS, .net.addr = kith_option_addr(o, text)};
 }
 
 static const char *judge_addr(const struct kith_option *o, const char *text)
 {
 	const bool is_gossip = o == &kith_options[KITH_OPTION_NETWORK_LISTEN];
+	struct kith_selector selector;
 	struct kith_addr a;
 	bool is_valid, is_host;
 
-	if (o->type == KITH_TYPE_ADVERTISE) {
-		if (strcmp(text, "auto") == 0 ||
-		    (kith_addr_scan(text, 0, &a) == 0 && is_usable_without_port(a)))
-			return NULL;
-		return "not an address that others can reach (use auto, 10.0.0.5 or [fd00::5]:5484)";
-	}
+	if (scan_selector(o, text, &selector))
+		return NULL;
+	if (o->type == KITH_TYPE_ADVERTISE)
+		return "not an address that others can reach (use auto, 10.0.0.5, [fd00::5]:5484, eth1 or "
+		       "10.0.0.0/24)";
 	is_valid = scan_listen(o, text, &a);
 	/* An IPv6 link-local address is ambiguous without an interface, and gossip must be routable. */
 	is_host = is_valid && (is_usable_without_port(a) || (kith_addr_is_link_local4(&a) && !is_gossip));
@@ -252,6 +265,8 @@ static const char *judge_addr(const struct kith_option *o, const char *text)
 					      : "not the address of a server (use 10.0.0.2 or [fd00::2]:53)";
 	if (is_host || (is_valid && kith_addr_is_unspecified(&a)))
 		return NULL;
+	if (is_gossip)
+		return "not an address to listen on (use [::]:5484, 10.0.0.5, eth1 or 10.0.0.0/24)";
 	return "not an address to listen on (use [::]:5484, 0.0.0.0:5484 or 10.0.0.5:5484)";
 }
 

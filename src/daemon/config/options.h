@@ -52,9 +52,9 @@ enum kith_option_type {
 	  "a tag shown to all members") \
 	X(NETWORK_LISTEN, "network", "listen", LISTEN, KITH_LISTENS_MAX, "[::]:5484", 0, KITH_PORT_DEFAULT, \
 	  "", false, \
-	  "address to listen on for gossip, UDP and TCP; [::] means IPv4 and IPv6") \
+	  "address, interface or subnet for gossip, UDP and TCP; [::] means IPv4 and IPv6") \
 	X(NETWORK_ADVERTISE, "network", "advertise", ADVERTISE, KITH_ADDRS_MAX, "auto", 0, 0, "", false, \
-	  "addresses that other members use to reach this host, preferred first") \
+	  "addresses, interfaces or subnets at which members reach this host, preferred first") \
 	X(NETWORK_LOCAL, "network", "local", NETWORK, KITH_DNS_NETWORKS_MAX, "", 0, 0, "", true, \
 	  "a network, such as a container bridge, whose clients may use dns.forward and read HTTP") \
 	X(TIMING_PROFILE, "timing", "profile", WORD, 1, "lan", 0, 0, "lan local wan", false, \
@@ -186,7 +186,9 @@ KITH_MUST_USE int kith_option_value(const struct kith_option *o, const char *tex
 				    char *wrong, size_t wrong_size);
 /* Writes the documented spelling of the word with this number. */
 void kith_option_word(const struct kith_option *o, int64_t number, char *out, size_t size);
-/* An address of type LISTEN, SERVER or ADVERTISE that was judged; for "auto" family is 0. */
+/* Returns a valid value of type LISTEN or ADVERTISE. Only gossip takes interfaces and subnets. */
+struct kith_selector kith_option_selector(const struct kith_option *o, const char *text);
+/* Returns a valid address of type LISTEN or SERVER. */
 struct kith_addr kith_option_addr(const struct kith_option *o, const char *text);
 
 #endif

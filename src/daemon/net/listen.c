@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "daemon/config/networks.h"
 #include "daemon/net/held.h"
+#include "host/rebind.h"
 #include "host/sockaddr.h"
 #include <errno.h>
 #include <netinet/in.h>
@@ -86,18 +87,31 @@ static int require_gossip(const struct kith_conf *c, struct kith_report *r)
 	return 78;
 }
 
+static struct kith_selector item_of(const struct kith_conf *c, enum kith_option_id id, size_t i)
+{
+	return kith_option_selector(&kith_options[id], kith_conf_item(c, id, i));
+}
+
 int kith_listens_open(struct kith_listens *l, const struct kith_conf *c, enum kith_option_id id,
 		      struct kith_log *log, struct kith_report *r)
 {
 	*l = (struct kith_listens){0};
 	for (size_t i = 0; i < kith_conf_count(c, id); i++) {
-		struct kith_addr a = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
-		const int error = open_address(l, a, c, id, log);
+		const struct kith_selector s = item_of(c, id, i);
+		int error = 0;
 
+		if (kith_selector_is_pattern(&s))
+			kith_rebind_reserve(l, &s);
+		else
+			error = open_address(l, s.net.addr, c, id, log);
 		if (error != 0) {
 			kith_listens_close(l);
-			return blame(c, id, i, &a, error, r);
+			return blame(c, id, i, &s.net.addr, error, r);
 		}
+	}
+	if (kith_rebind_first(l) != 0) {
+		kith_listens_close(l);
+		return blame(c, id, 0, &l->refused, l->error, r);
 	}
 	for (size_t i = 0; i < l->count && id != KITH_OPTION_NETWORK_LISTEN; i++) {
 		kith_held_add(l->all[i].udp);
@@ -116,6 +130,29 @@ struct plan {
 	} all[KITH_LISTEN_SETTINGS * 2 * KITH_LISTENS_MAX], *end;
 };
 
+/* Lists the addresses that a setting would bind now, and the index of the value behind each. */
+static void expand(struct kith_listens *l, size_t items[2 * KITH_LISTENS_MAX], const struct kith_conf *c,
+		   enum kith_option_id id)
+{
+	*l = (struct kith_listens){.is_dry_run = true};
+	for (size_t i = 0, slot = 0; i < kith_conf_count(c, id); i++) {
+		const struct kith_selector s = item_of(c, id, i);
+		const struct kith_addr a = s.net.addr;
+
+		if (kith_selector_is_pattern(&s)) {
+			kith_rebind_reserve(l, &s);
+		} else {
+			l->all[l->count++] = (struct kith_listen){a, -1, -1};
+			if (a.family == 6 && kith_addr_is_unspecified(&a) && id != KITH_OPTION_RPC_LISTEN)
+				l->all[l->count++] =
+					(struct kith_listen){{.family = 4, .port = a.port}, -1, -1};
+		}
+		while (slot < l->count)
+			items[slot++] = i;
+	}
+	kith_rebind_first(l);
+}
+
 static void make_plan(struct plan *plan, const struct kith_conf *c)
 {
 	static const enum kith_option_id ids[] = {KITH_OPTION_NETWORK_LISTEN, KITH_OPTION_DNS_LISTEN,
@@ -123,17 +160,14 @@ static void make_plan(struct plan *plan, const struct kith_conf *c)
 
 	plan->end = plan->all;
 	for (const enum kith_option_id *id = ids; id < ids + KITH_LISTEN_SETTINGS; id++) {
-		for (size_t i = 0; i < kith_conf_count(c, *id); i++) {
-			const struct kith_addr a =
-				kith_option_addr(&kith_options[*id], kith_conf_item(c, *id, i));
-			struct planned p = {a, *id, i,
-					    *id == KITH_OPTION_DNS_LISTEN && !kith_conf_is_set(c, *id)};
+		const bool is_optional = *id == KITH_OPTION_DNS_LISTEN && !kith_conf_is_set(c, *id);
+		size_t items[2 * KITH_LISTENS_MAX];
+		struct kith_listens l;
 
-			*plan->end++ = p;
-			p.addr = kith_addr_make(4, (const uint8_t[4]){0}, a.port);
-			if (a.family == 6 && kith_addr_is_unspecified(&a) && *id != KITH_OPTION_RPC_LISTEN)
-				*plan->end++ = p;
-		}
+		expand(&l, items, c, *id);
+		for (size_t i = 0; i < l.count; i++)
+			if (l.all[i].addr.family != 0)
+				*plan->end++ = (struct planned){l.all[i].addr, *id, items[i], is_optional};
 	}
 }
 
@@ -226,13 +260,10 @@ int kith_listens_check(const struct kith_conf *c, const struct kith_listens_in_u
 
 void kith_listens_pretend(struct kith_listens *l, const struct kith_conf *c)
 {
-	struct plan plan;
+	size_t items[2 * KITH_LISTENS_MAX];
 
-	make_plan(&plan, c);
-	*l = (struct kith_listens){0};
-	for (struct planned *p = plan.all; p < plan.end && p->id == KITH_OPTION_NETWORK_LISTEN; p++) {
-		if (p->addr.port == 0)
-			p->addr.port = 1; /* as good as any: nobody opens it */
-		l->all[l->count++] = (struct kith_listen){p->addr, -1, -1};
-	}
+	expand(l, items, c, KITH_OPTION_NETWORK_LISTEN);
+	for (size_t i = 0; i < l->count; i++)
+		if (l->all[i].addr.family != 0 && l->all[i].addr.port == 0)
+			l->all[i].addr.port = 1; /* as good as any: nobody opens it */
 }

@@ -93,8 +93,29 @@ void kith_transport_output(struct kith_transport *t, const struct kith_out *out)
 		kith_tcp_output(t->tcp, out); /* during a cut, the node's dial times out */
 }
 
+static bool watch_slot(void *ctx, size_t i, bool is_open)
+{
+	struct kith_transport *t = ctx;
+	const struct kith_listen *l = &t->listens->all[i];
+
+	if (l->udp < 0)
+		return true;
+	if (!is_open) {
+		ev_io_stop(t->host->loop, &t->datagrams[i]);
+		kith_accept_stop(&t->listeners[i]);
+		return true;
+	}
+	ev_io_init(&t->datagrams[i], on_datagrams, l->udp, EV_READ);
+	ev_set_priority(&t->datagrams[i], KITH_UDP_PRIORITY);
+	t->datagrams[i].data = t;
+	ev_io_start(t->host->loop, &t->datagrams[i]);
+	kith_accept_start(&t->listeners[i], t->host, l->tcp, on_accepted, t);
+	t->listeners[i].is_ready = may_accept;
+	return true;
+}
+
 bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
-			  const struct kith_listens *listens)
+			  struct kith_listens *listens)
 {
 	t->host = host;
 	t->udp = kith_udp_new(host->node, listens, host->netwatch, inject_fault, host);
@@ -109,24 +130,18 @@ bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
 	});
 	if (t->udp == NULL || t->tcp == NULL)
 		return false;
-	t->socket_count = listens->count;
-	for (size_t i = 0; i < listens->count; i++) {
-		ev_io_init(&t->datagrams[i], on_datagrams, listens->all[i].udp, EV_READ);
-		ev_set_priority(&t->datagrams[i], KITH_UDP_PRIORITY);
-		t->datagrams[i].data = t;
-		ev_io_start(host->loop, &t->datagrams[i]);
-		kith_accept_start(&t->listeners[i], host, listens->all[i].tcp, on_accepted, t);
-		t->listeners[i].is_ready = may_accept;
-	}
+	t->listens = listens;
+	listens->watch = watch_slot;
+	listens->ctx = t;
+	for (size_t i = 0; i < listens->count; i++)
+		watch_slot(t, i, true);
 	return true;
 }
 
 void kith_transport_stop(struct kith_transport *t)
 {
-	for (size_t i = 0; i < t->socket_count; i++) {
-		ev_io_stop(t->host->loop, &t->datagrams[i]);
-		kith_accept_stop(&t->listeners[i]);
-	}
+	for (size_t i = 0; t->listens != NULL && i < t->listens->count; i++)
+		watch_slot(t, i, false);
 	kith_tcp_free(&t->tcp);
 	kith_udp_free(&t->udp);
 }

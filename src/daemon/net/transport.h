@@ -16,14 +16,14 @@ struct kith_transport {
 	struct kith_udp *udp;	/* owned */
 	struct kith_tcp *tcp;	/* owned */
 	struct kith_loop_turn turn;
-	size_t socket_count;
+	const struct kith_listens *listens; /* borrowed; NULL until the start succeeds */
 	ev_io datagrams[2 * KITH_LISTENS_MAX];
 	struct kith_accept listeners[2 * KITH_LISTENS_MAX];
 };
 
 /* Borrows the host and the sockets. Returns false without memory. */
 KITH_MUST_USE bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
-					const struct kith_listens *listens);
+					struct kith_listens *listens);
 /* Cuts all connections. Also safe after a failed start, or without one. */
 void kith_transport_stop(struct kith_transport *t);
 /* Carries out a datagram or a stream's output. */

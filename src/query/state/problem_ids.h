@@ -13,6 +13,8 @@
 	X(ADDRESS_DIFFERS, "address_differs", FAULT, "")                                           \
 	X(ADDRESS_NOT_ADVERTISED, "address_not_advertised", NOTE,                                  \
 	  "if clients need that address: kith renew HOST --external")                              \
+	X(ADDRESS_UNMATCHED, "address_unmatched", FAULT,                                           \
+	  "bring the address up, or correct the setting and restart kithd")                        \
 	X(ANSWERS_STALE, "answers_stale", NOTE,                                                    \
 	  "check the network and the firewall of the gossip port")                                 \
 	X(AUTHORITY_EXPIRES, "authority_expires", NOTE,                                            \

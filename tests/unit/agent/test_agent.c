@@ -177,7 +177,7 @@ static void bad_settings_write_nothing(void **state)
 	REFUSES(state_dir, NULL, KITH_EINVAL, "state_dir");
 	REFUSES(state_dir, long_text, KITH_EINVAL, "too long");
 	REFUSES(profile, KITH_PROFILE_COUNT, KITH_EINVAL, "profile");
-	REFUSES(listen, "here", KITH_EINVAL, "listen: 'here'");
+	REFUSES(listen, "10.0.0", KITH_EINVAL, "listen: '10.0.0'");
 	REFUSES(listen, "[ff01::1]:0", KITH_EINVAL, "unicast");
 	REFUSES(advertise, LIST("0.0.0.0"), KITH_EINVAL, "'0.0.0.0'");
 	REFUSES(advertise, LIST("::1", "::1", "::1", "::1", "::1"), KITH_EINVAL, "at most 4");

@@ -105,7 +105,7 @@ static void addresses(void **state)
 	static const char *const not_listens[] = {"", "auto", "a.example", "224.0.0.1", ":80",
 						  "10.0.0.5:65536", "::x"};
 	static const char *const advertised[] = {"auto", "10.0.0.5", "[fd00::5]:7000", "fd00::5"};
-	static const char *const not_advertised[] = {"0.0.0.0", "fe80::1", "x", "", "[::]:5484"};
+	static const char *const not_advertised[] = {"0.0.0.0", "fe80::1", "x.y", "", "[::]:5484"};
 	char wrong[256];
 	int64_t v;
 
@@ -129,9 +129,37 @@ static void addresses(void **state)
 	assert_int_equal(kith_option_addr(listen, "10.0.0.5:77").port, 77);
 	assert_int_equal(kith_option_addr(listen, "10.0.0.5").port, 5484);
 	assert_int_equal(kith_option_addr(option(KITH_OPTION_DNS_LISTEN), "::1").port, 5486);
-	assert_int_equal(kith_option_addr(advertise, "auto").family, 0);
-	assert_int_equal(kith_option_addr(advertise, "10.0.0.5").port, 0);
-	assert_int_equal(kith_option_addr(advertise, "10.0.0.5:77").port, 77);
+	assert_int_equal(kith_option_selector(advertise, "auto").kind, KITH_SELECT_AUTO);
+	assert_int_equal(kith_option_selector(advertise, "10.0.0.5").net.addr.port, 0);
+	assert_int_equal(kith_option_selector(advertise, "10.0.0.5:77").net.addr.port, 77);
+}
+
+static void interfaces_and_subnets(void **state)
+{
+	const struct kith_option *listen = option(KITH_OPTION_NETWORK_LISTEN);
+	const struct kith_option *advertise = option(KITH_OPTION_NETWORK_ADVERTISE);
+	static const char *const patterns[] = {"eth1", "bond0.12", "br-lan_2", "enx0123456789ab",
+					       "10.0.0.0/24", "0.0.0.0/0", "fd00::/8", "[fd00::]/64"};
+	static const char *const typos[] = {
+		"10.0.0", "10.0.0.256", "l0.0.0.5", "fd00:5", "fd00:::5", "5484", "localhost", "auto:1",
+		"10.0.0.5/24", "10.0.0.0/33", "10.0.0.0/", "eth1/24", "eth1:", "eth1:65536", "eth1:+1",
+		"eth1 eth2", "eth*", "enx0123456789abc"};
+	char text[256];
+	int64_t v;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
+		snprintf(text, sizeof text, "%s:77", patterns[i]);
+		good(KITH_OPTION_NETWORK_LISTEN, text, 0);
+		assert_int_equal(kith_option_selector(advertise, text).net.addr.port, 77);
+		assert_int_equal(kith_option_selector(advertise, patterns[i]).net.addr.port, 0);
+		assert_int_equal(kith_option_selector(listen, patterns[i]).net.addr.port, 5484);
+	}
+	for (size_t i = 0; i < sizeof typos / sizeof *typos; i++)
+		if (kith_option_value(listen, typos[i], &v, text, sizeof text) == 0 ||
+		    kith_option_value(advertise, typos[i], &v, text, sizeof text) == 0)
+			fail_msg("'%s' was taken", typos[i]);
+	assert_int_equal(kith_option_value(option(KITH_OPTION_DNS_LISTEN), "eth1", &v, text, sizeof text), -1);
 }
 
 static void texts(void **state)
@@ -184,6 +212,7 @@ int main(void)
 		cmocka_unit_test(counts_and_words),
 		cmocka_unit_test(domains),
 		cmocka_unit_test(addresses),
+		cmocka_unit_test(interfaces_and_subnets),
 		cmocka_unit_test(texts),
 		cmocka_unit_test(the_table),
 	};

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: ISC */
+/* host/selector.h: parses one value of the settings `listen` and `advertise`, without I/O. */
+#ifndef KITH_HOST_SELECTOR_H
+#define KITH_HOST_SELECTOR_H
+
+#include "base/subnet.h"
+#include "base/text.h"
+
+enum kith_selector_kind {
+	KITH_SELECT_AUTO,
+	KITH_SELECT_ADDRESS,
+	KITH_SELECT_SUBNET,
+	KITH_SELECT_INTERFACE
+};
+
+struct kith_selector {
+	enum kith_selector_kind kind;
+	struct kith_subnet net; /* net.addr has the port of every kind */
+	char interface[16];
+};
+
+/* Both read an address, a subnet or an interface, with an optional port. A listener may be a
+ * wildcard, and its default port is 5484. An advertised value may be `auto`; its default is 0. */
+KITH_MUST_USE bool kith_selector_read_listen(struct kith_selector *s, const char *text);
+KITH_MUST_USE bool kith_selector_read_advertise(struct kith_selector *s, const char *text);
+/* Appends the subnet or interface, without the port. */
+void kith_text_selector(struct kith_text *t, const struct kith_selector *s);
+
+/* Returns whether the selector stands for addresses that can come and go. */
+static inline bool kith_selector_is_pattern(const struct kith_selector *s)
+{
+	return s->kind == KITH_SELECT_SUBNET || s->kind == KITH_SELECT_INTERFACE;
+}
+
+#endif
