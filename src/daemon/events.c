@@ -39,12 +39,18 @@ static bool is_zero(const struct kith_mid *mid)
 	return true;
 }
 
-static void log_seed(const struct kith_host *h, const struct kith_event *e)
+static void log_seed(const struct kith_daemon *d, const struct kith_event *e)
 {
+	const struct kith_host *h = &d->host;
+	const struct kith_seed seed = {.addr = e->addr, .tried = true, .result = e->result};
+	const char *error = kith_seed_send_error(&d->app, &seed);
 	const char *cure = seed_results[e->result].hint;
 
 	if (e->result == KITH_SEED_JOINED)
 		kith_log(h->log, SEED_JOINED, kith_f_addr("seed", &e->addr));
+	else if (error != NULL)
+		kith_log(h->log, SEED_FAILED, kith_f_addr("seed", &e->addr), kith_f_text("why", error),
+			 kith_f_text("cure", "check this host's network"));
 	else if (e->result != KITH_SEED_SELF)
 		kith_log(h->log, SEED_FAILED, kith_f_addr("seed", &e->addr),
 			 kith_f_text("why", seed_results[e->result].text),
@@ -222,7 +228,7 @@ void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
 		log_member(d, KITH_LOG_ID_MEMBER_REAPED, e);
 		break;
 	case KITH_EVENT_SEED:
-		log_seed(h, e);
+		log_seed(d, e);
 		break;
 	case KITH_EVENT_STARTED:
 		log_node(h, KITH_LOG_ID_NODE_STARTED);

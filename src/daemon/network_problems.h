@@ -8,7 +8,7 @@
 #include "daemon/runtime/log.h"
 #include "query/state/state.h"
 
-enum { KITH_NETWORK_PROBLEMS_CODES = 8 }; /* more than kith_problems_of_network() has */
+enum { KITH_NETWORK_PROBLEMS_CODES = 12 }; /* more than kith_problems_of_network() has */
 
 struct kith_network_problems {
 	struct {

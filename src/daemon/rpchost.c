@@ -4,6 +4,8 @@
 #include "daemon/build_id.h"
 #include "files/seed.h"
 #include "query/state/problems.h"
+#include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
@@ -215,6 +217,16 @@ static bool has_synced(const struct kith_node *node)
 	return view.synced != KITH_NEVER;
 }
 
+static const char *send_error(void *ctx, const struct kith_addr *to)
+{
+	const struct kith_daemon *d = ctx;
+	const int error = d->transport.udp != NULL ? kith_udp_error(d->transport.udp, to) : 0;
+
+	if (error == EADDRNOTAVAIL)
+		return "kithd has no address to send from";
+	return error != 0 ? strerror(error) : NULL;
+}
+
 static void problems(void *ctx, struct kith_condition *s)
 {
 	struct kith_daemon *d = ctx;
@@ -312,6 +324,7 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.config_check = d->config_check,
 		.auth_key = d->secrets.auth_key,
 		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
+		.is_address_set = strcmp(kith_conf_text(d->conf, KITH_OPTION_NETWORK_ADVERTISE), "auto") != 0,
 		.pending_settings = d->pending_settings,
 		.cpu_count = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN),
 		.started_unix_ms = d->started_unix_ms,
@@ -325,6 +338,7 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.search = kith_journal_request_search,
 		.save_retries = kith_retry_file_save,
 		.chaos = kith_drill_set,
+		.send_error = send_error,
 		.dns = dns,
 		.import = kith_httpd_import,
 		.breaker = kith_routing_breaker_changed,

@@ -30,6 +30,7 @@ struct batch {
 struct path {
 	struct kith_addr to;
 	uint8_t socket;
+	int error;	     /* see kith_udp_error() */
 	unsigned generation; /* of the routes, when the socket was chosen; 0: never */
 };
 
@@ -118,6 +119,22 @@ static struct path *path_to(struct kith_udp *u, const struct kith_addr *to)
 	return p;
 }
 
+int kith_udp_error(struct kith_udp *u, const struct kith_addr *to)
+{
+	const struct path *p = find_path(u, to);
+
+	return p != NULL ? p->error : 0;
+}
+
+static void note_result(struct kith_udp *u, const struct sockaddr_storage *addr, int error)
+{
+	const struct kith_addr to = kith_sockaddr_read(addr);
+	struct path *p = find_path(u, &to);
+
+	if (p != NULL)
+		p->error = error;
+}
+
 static void flush(struct kith_udp *u, size_t socket)
 {
 	const int fd = u->listens->all[socket].udp;
@@ -126,14 +143,19 @@ static void flush(struct kith_udp *u, size_t socket)
 
 	while (at < b->count) {
 		const int n = sendmmsg(fd, b->headers + at, b->count - at, MSG_DONTWAIT);
+		const int error = errno;
 
 		if (n > 0) {
-			at += (unsigned)n;
+			for (int i = 0; i < n; i++)
+				note_result(u, &b->addrs[at++], 0);
 			failures = 0;
 			continue;
 		}
 		/* The error may be an earlier datagram's: then the second try of this one works. */
-		if (errno != EINTR && (++failures == 2 || errno == EAGAIN)) {
+		if (error != EINTR && (++failures == 2 || error == EAGAIN)) {
+			/* Datagrams that wait for dead neighbours can fill the buffer. */
+			if (error != EAGAIN && !kith_icmp_drain(fd, u->node))
+				note_result(u, &b->addrs[at], error);
 			u->dropped++;
 			at++;
 			failures = 0;
@@ -146,11 +168,13 @@ static void flush(struct kith_udp *u, size_t socket)
 
 void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len)
 {
-	const size_t socket = path_to(u, to)->socket;
+	struct path *path = path_to(u, to);
+	const size_t socket = path->socket;
 	struct batch *b;
 	unsigned i;
 
 	if (socket == u->listens->count || u->listens->is_muted || len > ROOM_BYTES) {
+		path->error = len > ROOM_BYTES ? EMSGSIZE : EADDRNOTAVAIL;
 		u->dropped++;
 		return;
 	}

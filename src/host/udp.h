@@ -27,6 +27,8 @@ void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn
  * address (host/netwatch.h) drops its datagrams, because they may carry the old member record. */
 void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len);
 void kith_udp_flush(struct kith_udp *u);
+/* Returns the errno value with which this host refused its last datagram to a host, or 0. */
+int kith_udp_error(struct kith_udp *u, const struct kith_addr *to);
 /* Counts the datagrams that had no socket, or that the kernel did not take. */
 uint64_t kith_udp_dropped(const struct kith_udp *u);
 

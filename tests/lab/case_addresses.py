@@ -344,6 +344,21 @@ def behind_nat(lab):
              and not problems(inner), BOUND_S, "with that setting both hosts are healthy")
 
 
+def another_source_address(lab):
+    """As with published ports: the host is reached at one address, and its packets come from another."""
+    seed, host = lab.hosts
+    lab.admit(lab.hosts)
+    ip(host, "addr add 10.77.9.2/16 dev kith0")
+    start(seed)
+    start(host, "-o", "network.advertise=10.77.9.2")
+    wait_for(lambda: host.stats("node.joins"), BOUND_S, "the host joins")
+    check("the status advises no change", "address_differs" not in problems(host), problems(host))
+    lab.net.block_udp()
+    wait_for(lambda: "address_differs" in problems(host), BOUND_S, "without UDP it shows the difference")
+    check("but asks only for a check of the port",
+          "UDP to 10.77.9.2:5484" in problems(host)["address_differs"]["hint"], problems(host))
+
+
 run(scene([late_and_changing_network], hosts=3, cluster=False),
     *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
     scene([order_of_families], hosts=6, cluster=False),
@@ -357,4 +372,5 @@ run(scene([late_and_changing_network], hosts=3, cluster=False),
     scene([source_addresses], hosts=2, cluster=False, families="4", conf=FAST),
     scene([interfaces_and_subnets], hosts=5, cluster=False, conf=FAST),
     scene([listeners_of_patterns], hosts=1, cluster=False, families="4"),
+    scene([another_source_address], hosts=2, cluster=False, families="4", conf=FAST),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf=FAST))

@@ -38,6 +38,7 @@ CAUSES = {
     "shutdown": r"announced a shutdown",
     "blocked UDP": r"udp_blocked",
     "blocked TCP": r"tcp_blocked",
+    "own send": r"cannot send",
     "address": r"peers see this host",
 }
 
@@ -91,6 +92,15 @@ def replay(lab):
     becomes_true(lambda: lab.host.stats("node.rounds") >= rounds, BOUND_S)
     if lab.net.replay() == 0:
         raise RuntimeError("no datagram was recorded")
+
+
+def routes(verb, kind, *networks):
+    return lambda lab: [lab.host.run("ip", "route", verb, kind, network) for network in networks]
+
+
+def cut_without_ipv6(lab):
+    lab.peer.run("ip", "-6", "addr", "flush", "dev", "kith0")
+    lab.net.cut(lab.host)
 
 
 def then_start(first):
@@ -192,6 +202,7 @@ def install_key(lab):
 HEALTHY = r"\Ahealthy: \Z"
 ANSWERS = r"\Aalive answers:"
 WITH_DAMAGE_NOTE = r"\Ahealthy: (\nnote unknown_key .*or are damaged.*)?\Z"  # it stays for ten minutes
+PEERS = ("10.77.0.0/24", "fd77::/96")
 SILENCE = ("host down", "firewall")
 UDP = ("firewall", "blocked UDP")
 TCP = ("firewall", "blocked TCP")
@@ -272,6 +283,14 @@ TROUBLES = [
     Trouble("one_link", lambda lab: lab.net.split(lab.host, lab.peer), heal,
             status=r"\Ahealthy", why=r"alive indirect: .* -> .*between the two hosts",
             may_name=("firewall",)),
+    Trouble("sends_fail", routes("add", "blackhole", *PEERS), routes("del", "blackhole", *PEERS),
+            status=r"problem send_failed -: .*to h. and h.: Invalid argument -> .*this host's",
+            log=r"(?s)\A(?=.*code=send_failed[^\n]*Invalid argument).*member\.failed[^\n]*cannot send",
+            may_name=SILENCE + ("own send",)),
+    Trouble("no_route_to_seed", then_start(routes("add", "throw", *PEERS)), routes("del", "throw", *PEERS),
+            is_new_host=True, status=r"problem seed_failed .*this host cannot send to it: Network",
+            log=r"code=send_failed .*any seed: Network", may_name=SILENCE + ("own send",)),
+    Trouble("no_second_family", cut_without_ipv6, heal, why=r"failed silent: ", may_name=SILENCE),
     Trouble("new_address", lambda lab: lab.host.move(), lambda lab: None,
             status=HEALTHY, why=ANSWERS, log=r"advertise\.changed", peer_log=r"member\.updated node=h3"),
 
@@ -282,8 +301,10 @@ TROUBLES = [
     Trouble("udp_in", firewall("udp", "input"), open_firewall,
             status=r"problem (?=.*probes of h[12] and h[12] are)" + UDP_CURE,
             peer_status=r"note udp_blocked -: probes of h3 are", why=UDP_CURE, log=UDP_CURE, may_name=UDP),
-    Trouble("udp_out", firewall("udp", "output"), open_firewall, status="problem " + UDP_CURE,
-            peer_status=r"note udp_blocked -: probes of h3 are", why=UDP_CURE, log=UDP_CURE, may_name=UDP),
+    Trouble("udp_out", firewall("udp", "output"), open_firewall,
+            status=r"send_failed .*not permitted(?s:.*)problem " + UDP_CURE,
+            peer_status=r"note udp_blocked -: probes of h3 are", why=UDP_CURE, log=UDP_CURE,
+            may_name=UDP + ("own send",)),
     Trouble("tcp_blocked", then_start(firewall("tcp", "input", "output")), open_firewall, is_new_host=True,
             status="problem " + TCP_CURE, peer_status=TCP_CURE, why=TCP_CURE, log=TCP_CURE,
             peer_log=TCP_CURE, may_name=SILENT_SEED,

@@ -75,7 +75,7 @@
 	X(NODE_DUPLICATE, "node.duplicate", ERROR, \
 	  "another process uses this identity, or old state was restored") \
 	X(NETWORK_PROBLEM, "network.problem", WARN, \
-	  "a port is blocked, a link is congested, or a member's clock is far off") \
+	  "an address, a port or a link does not work, or a member's clock is far off") \
 	X(NETWORK_CLEARED, "network.cleared", INFO, "that problem has ended") \
 	X(DROPPED, "packets.dropped", WARN, \
 	  "packets from a host are being dropped; kith status shows the fix") \

@@ -477,6 +477,8 @@ enum kith_call_seed {
 	  "on that host: check whether kithd is suspended, or out of CPU or memory; then check the link") \
 	X(CUT_OFF, "cut_off", "it and many other members do not answer: this host may be cut off", \
 	  "check this host's network; kith status shows how many members it still reaches") \
+	X(SEND_FAILED, "send_failed", "this host cannot send datagrams to it", \
+	  "check this host's addresses, routes and outgoing rules; kith status shows the error") \
 	X(UNKNOWN, "unknown", "it failed before this host restarted, and has not been probed since", "") \
 	X(SILENT, "silent", "it does not answer: host down, cut off, or a firewall", \
 	  "check that the host is up, its UDP and TCP ports are open, and its network.advertise is correct") \

@@ -166,6 +166,32 @@ static enum kith_call_verdict verdict(const struct kith_node *node, const struct
 	}
 }
 
+static const char *send_error(const struct kith_app *s, const struct kith_addr *to)
+{
+	return s->host.send_error != NULL ? s->host.send_error(s->host.ctx, to) : NULL;
+}
+
+const char *kith_seed_send_error(const struct kith_app *s, const struct kith_seed *seed)
+{
+	return seed->tried && seed->result == KITH_SEED_TIMEOUT ? send_error(s, &seed->addr) : NULL;
+}
+
+/* Every address must fail, because a healthy host may lack a route for a member's second family. */
+const char *kith_member_send_error(const struct kith_app *s, const struct kith_member *m)
+{
+	const bool is_silent = m->status == KITH_STATUS_SUSPECT || m->status == KITH_STATUS_FAILED;
+
+	if (m->self || m->back_s > 0)
+		return NULL;
+	for (uint8_t i = 0; i < m->addr_count; i++)
+		if (send_error(s, &m->addrs[i]) == NULL)
+			return NULL;
+	if (!is_silent &&
+	    kith_symptom_count(s->host.node, m, KITH_SYMPTOM_NO_UDP) < KITH_SYMPTOM_CONFIRMED)
+		return NULL;
+	return send_error(s, &m->addrs[0]);
+}
+
 static const struct kith_diagnosis all[] = {
 #define X(upper, word, text, hint) [KITH_CALL_VERDICT_##upper] = {word, text, hint},
 	KITH_CALL_VERDICTS(X)
@@ -188,6 +214,8 @@ const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struc
 		return kith_diagnose_expired();
 	if (kith_expiry_is_refused(s, self.certificate_not_after))
 		return &all[KITH_CALL_VERDICT_SELF_EXPIRED];
+	if (kith_member_send_error(s, m) != NULL)
+		return &all[KITH_CALL_VERDICT_SEND_FAILED];
 	if (m->certificate_not_after != 0 && m->certificate_not_after < s->t.unix_ms / 1000 &&
 	    verdict(s->host.node, m) == KITH_CALL_VERDICT_ANSWERS)
 		return kith_diagnose_expired();

@@ -28,5 +28,8 @@ bool kith_diagnosis_is_stop(const struct kith_diagnosis *d);
 bool kith_member_refuses_own_pool(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether a second process has run under this host's identity in the last seconds. */
 bool kith_has_rival(const struct kith_node *node);
+/* Return the error of this host that explains a failed seed or a silent member, or NULL. */
+const char *kith_seed_send_error(const struct kith_app *s, const struct kith_seed *seed);
+const char *kith_member_send_error(const struct kith_app *s, const struct kith_member *m);
 
 #endif

@@ -93,6 +93,7 @@ struct kith_rpc_host {
 	const char *config_check;	  /* the command that checks both; needed with reload() */
 	const char *auth_key;	      /* what TCP clients must show; NULL or "" = none is needed */
 	bool is_loopback_trusted;     /* TCP clients may change anything without a key */
+	bool is_address_set;	      /* network.advertise is not auto */
 	char build[16];		      /* tells two builds of one version apart, or "" */
 	char profile[16];	      /* timing.profile */
 	const char *pending_settings; /* optional; the names of those that wait for a restart */
@@ -138,6 +139,8 @@ struct kith_rpc_host {
 	 * Counters of a group follow each other. */
 	bool (*counter)(void *ctx, size_t i, struct kith_rpc_counter *c);
 	bool (*histogram)(void *ctx, size_t i, struct kith_rpc_histogram *h);
+	/* Optional. Returns why this host refused its last datagram to an address, or NULL. */
+	const char *(*send_error)(void *ctx, const struct kith_addr *to);
 	/* Optional. Calls kith_problem() for each problem of the daemon itself. */
 	void (*problems)(void *ctx, struct kith_condition *s);
 	/* Optional. A line about the RPC itself for the daemon's log. It may call kith_rpc_log().

@@ -94,6 +94,8 @@
 	X(SELF_QUARANTINED, "self_quarantined", FAULT, "")                                         \
 	X(SELF_UNHEALTHY, "self_unhealthy", FAULT,                                                 \
 	  "check this host's CPU load, swapping and network")                                      \
+	X(SEND_FAILED, "send_failed", FAULT,                                                       \
+	  "check this host's addresses, routes and outgoing rules: ip route get ADDRESS; dmesg")   \
 	X(SERVICE_UNAVAILABLE, "service_unavailable", NOTE, "kith services --all")                 \
 	X(SERVICE_WITHHELD, "service_withheld", NOTE, "")                                          \
 	X(SERVICES_LOST, "services_lost", FAULT, "")                                               \

@@ -79,13 +79,8 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 		s->seeds++;
 		s->is_seed_open |= !seed.tried;
 	}
-	s->heard = KITH_NEVER;
-	for (cursor = 0; kith_node_members(node, &cursor, &m);) {
-		if (!m.self && m.heard != KITH_NEVER &&
-		    (s->heard == KITH_NEVER || m.heard > s->heard))
-			s->heard = m.heard;
+	for (cursor = 0; kith_node_members(node, &cursor, &m);)
 		count_member(s, &m);
-	}
 }
 
 /* --- one by one ------------------------------------------------------------------------------ */
@@ -143,39 +138,35 @@ static void failed_seeds(struct kith_condition *s)
 	uint32_t cursor = 0;
 
 	while (kith_node_seeds(s->app->host.node, &cursor, &seed)) {
+		const char *error = kith_seed_send_error(s->app, &seed);
+
 		if (!is_seed_failed(s, &seed))
 			continue;
-		kith_problem(s, KITH_PROBLEM(SEED_FAILED, .hint = results[seed.result].hint),
-			     "seed %s: %s", kith_addr_print(&seed.addr, addr, sizeof(addr)),
-			     results[seed.result].text);
+		kith_addr_print(&seed.addr, addr, sizeof(addr));
+		if (error != NULL)
+			kith_problem(s, KITH_PROBLEM(SEED_FAILED, .hint = "check this host's network"),
+				     "seed %s: this host cannot send to it: %s", addr, error);
+		else
+			kith_problem(s, KITH_PROBLEM(SEED_FAILED, .hint = results[seed.result].hint),
+				     "seed %s: %s", addr, results[seed.result].text);
 	}
 }
 
-static bool hears_members(const struct kith_condition *s)
+bool kith_hears_members(const struct kith_condition *s)
 {
-	return s->heard != KITH_NEVER && kith_us_elapsed(s->heard, s->app->t.now) <= DEAF_S * KITH_SECOND;
-}
+	struct kith_member m;
 
-/* It is only a note while datagrams arrive: a host may connect from one address and listen at another. */
-static void wrong_address(struct kith_condition *s)
-{
-	char seen[KITH_ADDR_TEXT_MAX], own[KITH_ADDR_TEXT_MAX], hint[240];
-
-	if (s->feedback.seen_at.family == 0)
-		return;
-	snprintf(hint, sizeof(hint),
-		 "behind NAT, set network.advertise = %s (with the mapped port, if it differs) and "
-		 "restart kithd",
-		 kith_addr_print(&s->feedback.seen_at, seen, sizeof(seen)));
-	kith_problem(s, KITH_PROBLEM(ADDRESS_DIFFERS, .hint = hint, .is_note = hears_members(s)),
-		     "peers see this host at %s, but it advertises %s", seen,
-		     kith_addr_print(&s->self.addrs[0], own, sizeof(own)));
+	for (uint32_t cursor = 0; kith_node_members(s->app->host.node, &cursor, &m);)
+		if (!m.self && m.heard != KITH_NEVER &&
+		    kith_us_elapsed(m.heard, s->app->t.now) <= DEAF_S * KITH_SECOND)
+			return true;
+	return false;
 }
 
 /* A host that knows no member has the same cause in its seed_failed problem. */
 static void refused_key(struct kith_condition *s)
 {
-	if (s->feedback.hangups >= HANGUPS && s->others > 0 && !hears_members(s))
+	if (s->feedback.hangups >= HANGUPS && s->others > 0 && !kith_hears_members(s))
 		kith_problem(s, KITH_PROBLEM(KEY_REFUSED),
 			     "peers hang up at once: this host's cluster key is probably outdated");
 }
@@ -487,7 +478,6 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	wrong_clock(s);
 	if (kith_certificate_left_s(s) < 0) /* the cause of most that follows */
 		ending_certificate(s);
-	wrong_address(s);
 	refused_key(s);
 	own_quarantine(s);
 	own_problems(s);

@@ -47,7 +47,6 @@ struct kith_condition {
 	bool has_old_member;                    /* it cannot accept pools */
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
-	kith_us heard;     /* the last datagram of any member; KITH_NEVER */
 	struct kith_expiries expiries;
 	uint32_t ending;   /* others whose certificate ends soon */
 };
@@ -58,6 +57,8 @@ struct kith_condition {
 /* Formats the message, and passes the problem to s->on_problem. */
 __attribute__((format(printf, 3, 4))) void kith_problem(struct kith_condition *s, struct kith_problem p,
 							const char *format, ...);
+/* Returns whether a datagram of any member has arrived lately. */
+bool kith_hears_members(const struct kith_condition *s);
 const char *kith_problem_code(enum kith_problem_id id);
 /* Returns whether the problem lies with the cluster or another member, so that all hosts report it. */
 bool kith_problem_is_shared(enum kith_problem_id id);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The problems that lie between hosts: far clocks, blocked ports, congestion and loss. */
+#include "base/addr.h"
 #include "base/time.h"
 #include "query/codec/apart.h"
 #include "query/state/diagnosis.h"
@@ -139,6 +140,74 @@ static void far_clocks(struct kith_condition *s)
 			     a.first.name, apart);
 }
 
+/* A different source address alone is no problem: a host may connect from one address and listen at
+ * another. Returns true if the advertised address is the likely cause of all lost datagrams. */
+static bool wrong_address(struct kith_condition *s)
+{
+	char seen[KITH_ADDR_TEXT_MAX], own[KITH_ADDR_TEXT_MAX], hint[MESSAGE_MAX];
+	bool is_reached;
+
+	if (s->feedback.seen_at.family == 0 ||
+	    find_affected(s, KITH_SYMPTOM_NO_UDP).count < UDP_MISSES)
+		return false;
+	is_reached = kith_hears_members(s);
+	kith_addr_print(&s->feedback.seen_at, seen, sizeof(seen));
+	kith_addr_print(&s->self.addrs[0], own, sizeof(own));
+	if (is_reached || s->app->host.is_address_set)
+		snprintf(hint, sizeof(hint),
+			 "check that UDP to %s reaches this host from every member", own);
+	else
+		snprintf(hint, sizeof(hint),
+			 "behind NAT, set network.advertise = %s (with the mapped port, if it "
+			 "differs) and restart kithd",
+			 seen);
+	kith_problem(s, KITH_PROBLEM(ADDRESS_DIFFERS, .hint = hint, .is_note = is_reached),
+		     "peers see this host at %s, but it advertises %s", seen, own);
+	return !is_reached;
+}
+
+static void unsent_to_seeds(struct kith_condition *s)
+{
+	const char *error = NULL;
+	struct kith_seed seed;
+
+	for (uint32_t cursor = 0; kith_node_seeds(s->app->host.node, &cursor, &seed);) {
+		error = kith_seed_send_error(s->app, &seed);
+		if (error == NULL)
+			return;
+	}
+	if (error != NULL)
+		kith_problem(s, KITH_PROBLEM(SEND_FAILED),
+			     "this host cannot send datagrams to any seed: %s", error);
+}
+
+/* One member of many is a note, because the route to a dead host may have been withdrawn. */
+static void unsent_datagrams(struct kith_condition *s)
+{
+	char names[MESSAGE_MAX];
+	struct affected a = {.members = 0};
+	struct kith_member m;
+	const bool has_trouble = s->view.suspect + s->view.failed > 0 ||
+				 find_affected(s, KITH_SYMPTOM_NO_UDP).members > 0;
+
+	for (uint32_t cursor = 0;
+	     has_trouble && kith_node_members(s->app->host.node, &cursor, &m);) {
+		if (kith_member_send_error(s->app, &m) == NULL)
+			continue;
+		if (a.members++ == 0)
+			a.first = m;
+		a.second_name = m.name;
+	}
+	if (a.members > 0)
+		kith_problem(
+			s,
+			KITH_PROBLEM(SEND_FAILED, .is_note = a.members == 1 && s->view.alive > 1),
+			"this host cannot send datagrams to %s: %s", names_of(&a, names),
+			kith_member_send_error(s->app, &a.first));
+	else if (!s->view.joined && s->view.alive <= 1)
+		unsent_to_seeds(s);
+}
+
 /* Trouble with one member of many is a note, because the cause is probably at that member. So are
  * the reports of other members, whose own firewalls may be the cause. */
 static void blocked_ports(struct kith_condition *s)
@@ -156,6 +225,7 @@ static void blocked_ports(struct kith_condition *s)
 		{KITH_SYMPTOM_NO_TCP_THERE, 1, KITH_PROBLEM_TCP_BLOCKED, "TCP connections from ",
 		 " fail, although UDP works: a firewall blocks TCP"},
 	};
+	const bool is_misaddressed = wrong_address(s);
 	char names[MESSAGE_MAX], hint[MESSAGE_MAX];
 	struct kith_text t;
 
@@ -165,7 +235,7 @@ static void blocked_ports(struct kith_condition *s)
 		struct kith_problem p = {.id = rows[i].id, .hint = hint};
 
 		if (a.count < rows[i].least_count ||
-		    (s->feedback.seen_at.family != 0 && rows[i].kind != KITH_SYMPTOM_NO_TCP))
+		    (is_misaddressed && rows[i].kind != KITH_SYMPTOM_NO_TCP))
 			continue;
 		kith_text_init(&t, hint, sizeof(hint));
 		add_firewall_cure(&t, s->app->host.node, rows[i].kind, &a);
@@ -222,6 +292,7 @@ static void congestion(struct kith_condition *s)
 
 void kith_problems_of_network(struct kith_condition *s)
 {
+	unsent_datagrams(s);
 	far_clocks(s);
 	copied_members(s);
 	/* Peers ignore the datagrams of an outbid process, and of an expired host. */
