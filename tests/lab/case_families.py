@@ -88,6 +88,9 @@ def changing_sockets(lab):
         expect(viewer, "stats", [V6], "the answer follows the next server")
     with server(host, "::", 8125, "SOCK_DGRAM"):
         expect(viewer, "stats", [V4, V6], "one socket can serve both families")
+    with server(host, V6, 40000, "SOCK_DGRAM"):
+        host.kith("register", "mapped:40000")
+        check("a client's UDP socket does not count", addresses(host, "mapped") == [V4, V6])
     with server(host, "0.0.0.0", 81):
         host.kith("register", "local:81", "--addr", "localhost")
         check("the first record is right, also for localhost", addresses(host, "local") == [V4])
@@ -98,11 +101,14 @@ def changing_sockets(lab):
 def further_addresses(lab):
     viewer, host = lab.hosts
     ip(host, *(f"addr add 10.77.9.{n}/16 dev kith0" for n in (1, 2, 3)))
+    host.kith("register", "web:82")
     for n in 1, 2:
         host.kith("register", f"site{n}:82", "--addr", f"10.77.9.{n}")
         check("a service starts at its own address", addresses(host, f"site{n}") == [f"10.77.9.{n}"])
     expect(viewer, "site2", ["10.77.9.2"], "peers accept it")
     check("the member has no more addresses", advertised(viewer, host) == {f"{V4}:5484", f"[{V6}]:5484"})
+    wait_for(lambda: "0a4d0002.addr" in str(host.kith("dns", "web.service", "SRV")), BOUND_S,
+             "the other services list their addresses, for older members")
     fifth = "register", "site3:83", "--addr", "10.77.9.3"
     with server(host, "10.77.9.3", 83):
         answer = host.kith(*fifth)

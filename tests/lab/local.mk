@@ -20,7 +20,6 @@ slow_scripts += \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \
 	%D%/case_failover.py \
-	%D%/case_families.py \
 	%D%/case_events.py \
 	%D%/case_insider.py \
 	%D%/case_kept.py \
@@ -45,7 +44,7 @@ slow_scripts += %D%/case_networks.py
 endif
 if HAVE_CURL
 if HAVE_DNS
-slow_scripts += %D%/case_alone.py %D%/case_deploy.py
+slow_scripts += %D%/case_alone.py %D%/case_deploy.py %D%/case_families.py
 endif
 endif
 endif

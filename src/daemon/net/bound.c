@@ -8,6 +8,9 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
+/* From here on, Linux gives ports to UDP clients, whose sockets look like those of servers. */
+enum { FIRST_EPHEMERAL_PORT = 32768 };
+
 static bool add(struct kith_bound *b, struct kith_addr a)
 {
 	void *all = b->all;
@@ -28,6 +31,8 @@ static bool on_socket(void *bound, const struct nlmsghdr *h)
 		kith_addr_make(m->idiag_family == AF_INET ? 4 : 6, (const uint8_t *)m->id.idiag_src,
 			       ntohs(m->id.idiag_sport));
 
+	if (m->idiag_state != TCP_LISTEN && a.port >= FIRST_EPHEMERAL_PORT)
+		return true;
 	if (a.family == 6 && kith_addr_is_unspecified(&a) && (is_v6_only == NULL || !*is_v6_only) &&
 	    !add(bound, (struct kith_addr){.family = 4, .port = a.port}))
 		return false;

@@ -7,8 +7,9 @@
 #include "query/services/directory_in.h"
 
 enum {
-	MISSES = 3, /* tests in a row that take a working family out, so that loss does not */
-	SPREAD = 4  /* paths that are tested after one has changed, since faults come in groups */
+	MISSES = 3,  /* tests in a row that take a working family out, so that loss does not */
+	RETRIES = 6, /* for a server that has not started yet; the wait doubles each time */
+	SPREAD = 4   /* paths that are tested after one has changed, since faults come in groups */
 };
 
 #define TEST_GAP_US (100 * KITH_MS) /* on average, after a burst of KITH_PATHS_SAMPLE */
@@ -30,7 +31,7 @@ struct path {
 	uint16_t port;
 	enum basis basis;
 	uint8_t omitted; /* a family, or 0 */
-	uint8_t misses;
+	uint8_t misses, retries;
 	bool is_in_test, is_used;
 };
 
@@ -325,6 +326,8 @@ static void judge(struct path *p, kith_us now, const struct kith_path_test *test
 	const uint8_t omitted =
 		basis == INHERITED || first == second ? 0 : test->to[first > second].family;
 
+	if (!is_accepted && p->basis != PROVEN && p->retries < RETRIES)
+		p->due_at = kith_us_min(p->due_at, now + (REPEAT_US << p->retries++));
 	if (!is_accepted && (p->basis == PROVEN || p->port == 0))
 		return;
 	p->misses = omitted == 0 ? 0 : p->misses + 1;

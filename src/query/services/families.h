@@ -6,8 +6,7 @@
  * connects to it in both families, and the answers omit a family that does worse than the other.
  * kith-services(5), Address families, has the rules. The caller makes the connections:
  *
- *	kith_families_next() -> two connections -> kith_families_conclude() ->
- *kith_offer.service.addrs
+ *	kith_families_next() -> two connections -> kith_families_conclude()
  */
 #ifndef KITH_QUERY_FAMILIES_H
 #define KITH_QUERY_FAMILIES_H

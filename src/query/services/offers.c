@@ -145,7 +145,8 @@ int kith_offers_tell(const struct kith_offers *o, kith_us now, const struct kith
 	if (offer->obstacle != 0)
 		return 0;
 	kith_offers_def(o, offer, &v, &def);
-	if (offer->missing_family != 0 && put_without(o, now, def, offer->missing_family) == 0)
+	if ((offer->missing_family != 0 || (o->has_further_addrs && def.addrs.len == 0)) &&
+	    put_without(o, now, def, offer->missing_family) == 0)
 		return 0;
 	rc = kith_node_service_put(o->node, now, &def);
 	/* How it is matters more than why; what was said of it stays whole. */

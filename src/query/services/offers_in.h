@@ -73,6 +73,9 @@ struct kith_offers {
 	kith_own_test_f *is_own;
 	void *own_ctx;
 	struct kith_offers_network network;
+	/* A service is at an address that gossip does not use. Releases up to 1.3.0 take that address for
+	 * one of the host's, so the other services then list theirs. */
+	bool has_further_addrs;
 	kith_us sockets_at; /* the next look at the listening sockets */
 	struct kith_advertised advertised;
 	struct kith_own_memo *memo; /* NULL outside a review */

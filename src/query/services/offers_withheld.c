@@ -88,6 +88,8 @@ void kith_offers_settle(struct kith_offers *o, kith_us now, struct kith_definiti
 	}
 	if (offer->is_at_host && kith_offers_place(o, offer) == KITH_PLACED_ELSEWHERE)
 		kith_offers_review_by(o, kith_us_add(now, RETRY_GAP));
+	if (offer->is_at_host)
+		o->sockets_at = now;
 	if (offer->obstacle != former_obstacle && o->on_withheld != NULL)
 		o->on_withheld(o->withheld_ctx, offer);
 }
@@ -104,8 +106,8 @@ static void review(struct kith_offers *o, kith_us now, struct kith_definition *o
 		offer->is_at_host = true;
 	offer->obstacle = 0;
 	rc = try_record(o, offer, &records);
-	if (rc == 0 && (kith_offers_find_family(o, offer) || offer->missing_family != 0 ||
-			former != 0 || offer->is_at_host))
+	(void)kith_offers_find_family(o, offer);
+	if (rc == 0)
 		rc = kith_offers_tell(o, now, offer);
 	if (rc == KITH_ENOMEM)
 		o->advertised.is_published = false; /* the next tick tries again */

@@ -125,6 +125,16 @@ static void each_pair_of_results_has_its_answer(void **state)
 	}
 }
 
+static void a_late_server_is_tested_again(void **state)
+{
+	(void)state;
+	set_results(SERVICE, KITH_DIAL_SILENT, KITH_DIAL_REFUSED);
+	run_s(5);
+	results[SERVICE][1] = KITH_DIAL_ACCEPTED;
+	run_s(5);
+	assert_true(all_have(V6));
+}
+
 static void loss_and_outages_change_no_answer(void **state)
 {
 	uint64_t index;
@@ -215,6 +225,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_family_appears_once_it_has_answered),
 		TEST(each_pair_of_results_has_its_answer),
+		TEST(a_late_server_is_tested_again),
 		TEST(loss_and_outages_change_no_answer),
 		TEST(a_common_fault_is_found_in_less_than_a_round),
 		TEST(a_large_cluster_is_sampled),
