@@ -100,10 +100,12 @@ static void judge_seeds(struct kith_family_order *o, const struct kith_advertise
 	bool has_joined = false;
 	struct kith_seed s;
 
+	if (o->of_seeds == 0 && in->seed_count > 0 && !has_ipv4)
+		o->of_seeds = 4;
 	for (uint32_t cursor = 0; in->node != NULL && kith_node_seeds(in->node, &cursor, &s);) {
 		const bool is_joined = s.tried && s.result == KITH_SEED_JOINED;
 
-		if (is_joined && (s.addr.family == 4 || !has_ipv4))
+		if (is_joined && s.addr.family == 4)
 			o->of_seeds = 4;
 		has_joined |= is_joined && s.attempts == 1;
 		if (s.addr.family != 4)

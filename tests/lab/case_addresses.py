@@ -61,7 +61,7 @@ def first_family(viewer, host):
     return len(addrs) == 2 and ("6" if addrs[0].startswith("[") else "4")
 
 
-def found_without_seeds(lab):
+def found_with_defaults(lab):
     first, *others = lab.hosts
     authority = f"{lab.directory.name}/x.authority"
     first.run(KITH, "init", "x", "--name", first.name, "--state", first.state, "-a", authority)
@@ -71,7 +71,7 @@ def found_without_seeds(lab):
 
 def order_of_families(lab):
     first, six, four, both, blocked, written = lab.hosts
-    found_without_seeds(lab)
+    found_with_defaults(lab)
 
     def joins(host, families, family, claim, *settings):
         settings += tuple(f"cluster.seed={first.seed(f)}" for f in families)
@@ -89,6 +89,22 @@ def order_of_families(lab):
     joins(both, "64", "4", "IPv4 is first if both seeds work")
     changes = [host.log_tail(1000).count("advertise.changed") for host in lab.hosts]
     check("no order flaps", changes == [2, 0, 0, 0, 1, 0], changes)
+
+
+def default_seeds(lab):
+    """On a dual-stack host, kith init makes both addresses seeds."""
+    first, second = lab.hosts
+    ip(first, "route add default dev kith0", "route add ::/0 dev kith0")
+    found_with_defaults(lab)
+    unplug(second)
+    start(first)
+    start(second)
+    check("IPv4 is first on loopback", first_family(second, second) == "4")
+    ip(second, f"addr add {second.address('6')}/64 dev kith0")
+    wait_for(lambda: second.stats("node.joins"), BOUND_S, "a host joins before it has its IPv4 address")
+    ip(second, f"addr add {second.address('4')}/16 dev kith0")
+    wait_for(lambda: all(first_family(first, host) == "4" for host in lab.hosts), BOUND_S,
+             "IPv4 is first on both hosts")
 
 
 def a_seed_that_every_host_has(lab):
@@ -361,6 +377,7 @@ def another_source_address(lab):
 
 run(scene([late_and_changing_network], hosts=3, cluster=False),
     *(scene([two_cards], hosts=2, cluster=False, families=families) for families in ("4", "6", "46")),
+    scene([default_seeds], hosts=2, cluster=False),
     scene([order_of_families], hosts=6, cluster=False),
     scene([a_seed_that_every_host_has], hosts=2, cluster=False, families="4",
           conf=FAST + "restart-grace = 1s\n"),
