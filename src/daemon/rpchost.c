@@ -324,7 +324,8 @@ void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out)
 		.config_check = d->config_check,
 		.auth_key = d->secrets.auth_key,
 		.is_loopback_trusted = kith_conf_number(d->conf, KITH_OPTION_HTTP_LOCAL_CHANGES) != 0,
-		.is_address_set = strcmp(kith_conf_text(d->conf, KITH_OPTION_NETWORK_ADVERTISE), "auto") != 0,
+		.is_address_set =
+			strcmp(kith_conf_text(d->conf, KITH_OPTION_NETWORK_ADVERTISE), "auto") != 0,
 		.pending_settings = d->pending_settings,
 		.cpu_count = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN),
 		.started_unix_ms = d->started_unix_ms,

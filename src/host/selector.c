@@ -36,7 +36,7 @@ static bool read_value(struct kith_selector *s, const char *text, uint16_t port)
 	const char *slash = strchr(text, '/');
 	const char *colon = strchr(slash != NULL ? slash : text, ':');
 	const size_t len = colon != NULL ? (size_t)(colon - text) : strlen(text);
-	char name[KITH_ADDR_TEXT_MAX] = "";
+	char name[KITH_ADDR_TEXT_MAX];
 
 	*s = (struct kith_selector){.kind = KITH_SELECT_ADDRESS};
 	if (kith_addr_scan(text, port, &s->net.addr) == 0)
@@ -44,6 +44,7 @@ static bool read_value(struct kith_selector *s, const char *text, uint16_t port)
 	if (len >= sizeof name || (colon != NULL && !read_port(colon + 1, &port)))
 		return false;
 	memcpy(name, text, len);
+	name[len] = '\0';
 	*s = (struct kith_selector){.kind = slash != NULL ? KITH_SELECT_SUBNET
 							  : KITH_SELECT_INTERFACE};
 	if (len < sizeof s->interface && is_interface(name))

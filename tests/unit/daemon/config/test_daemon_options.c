@@ -159,7 +159,8 @@ static void interfaces_and_subnets(void **state)
 		if (kith_option_value(listen, typos[i], &v, text, sizeof text) == 0 ||
 		    kith_option_value(advertise, typos[i], &v, text, sizeof text) == 0)
 			fail_msg("'%s' was taken", typos[i]);
-	assert_int_equal(kith_option_value(option(KITH_OPTION_DNS_LISTEN), "eth1", &v, text, sizeof text), -1);
+	assert_int_equal(kith_option_value(option(KITH_OPTION_DNS_LISTEN), "eth1", &v, text, sizeof text),
+			 -1);
 }
 
 static void texts(void **state)
