@@ -120,7 +120,11 @@ check "an HTTP check passes in the sandbox" on a '
 	printf "[http]\nlisten = 127.0.0.1:8500\n" >/etc/kith/conf.d/http.conf; systemctl restart kithd
 	printf "[service.web]\nport = 80\ncheck.http = http://127.0.0.1:8500/\n" >/etc/kith/conf.d/web.conf
 	systemctl reload kithd; kith wait "service web>=1"'
-check "glibc resolves the service" until_true on b 'getent hosts web.service.kith.internal | grep 192.0.2.1'
+check "glibc resolves the service" until_true on b 'getent ahosts web.service.kith.internal | grep 192.0.2.1'
+check "a host has both families, and nothing of its second card" on b '
+	test "$(getent ahosts a.node.kith.internal | cut -d" " -f1 | sort -u | xargs)" = "192.0.2.1 2001:db8::1"'
+check "a TCP check resolves through libnss_kith in the sandbox" on a '
+	kith register peer --check-tcp b.node.kith.internal:5484; kith wait "service peer>=1"; kith deregister peer'
 
 # ---- container
 
@@ -185,7 +189,7 @@ need "an application registers a service" on a '
 # early.service waits only for name lookups. It and kithd are slow, so that a missing order shows.
 unit early.service '[Unit]' After=nss-lookup.target '[Service]' Type=oneshot RemainAfterExit=yes \
 	'ExecStart=/usr/bin/getent hosts a.node.kith.internal' \
-	'ExecStop=/bin/sh -c "sleep 2; getent hosts a.node.kith.internal >/root/early-stop"' \
+	'ExecStop=/bin/sh -c "sleep 2; getent ahosts a.node.kith.internal >/root/early-stop"' \
 	'[Install]' WantedBy=multi-user.target
 need "a unit that resolves names starts" on a 'systemctl enable --now early'
 check "stopping the units by hand is not a shutdown" on a '
@@ -252,7 +256,10 @@ printf '#!/bin/sh\nexec python3 -c "%s"\n' \
 check "with control.app-group, the manual's unit registers its program" on a '
 	chmod +x /usr/bin/webd; printf "[control]\napp-group = www-data\n" >/etc/kith/conf.d/apps.conf
 	systemctl restart kithd; systemctl start site; kith wait "service site>=1"'
-check "and again after a restart of kithd" on a 'systemctl restart kithd; kith wait "service site>=1"'
+check "the program listens on IPv4, so its name has no other address" on b '
+	kith wait "service site>=1"
+	test "$(getent ahosts site.service.kith.internal | cut -d" " -f1 | sort -u)" = 192.0.2.1'
+check "the unit registers again after a restart of kithd" on a 'systemctl restart kithd; kith wait "service site>=1"'
 check "that group cannot control kithd, and other users cannot read" on a '
 	runuser -u www-data kith members; runuser -u www-data kith leave || test $? = 4; kith members
 	not runuser -u nobody kith members'
@@ -402,7 +409,7 @@ check "but spares an authority file" on b '
 old=$cache/first-release
 [ -d "$old" ] || need "the first release builds" build_first_release
 cp -a "$old" "$work/a/opt/old"
-cp -L "$(cc -print-file-name=libinih.so.1)" "$work/a/opt/old/lib"
+cp -L "$(cc -print-file-name=libinih.so.1)" "$(cc -print-file-name=libcares.so.2)" "$work/a/opt/old/lib"
 need "it writes a state directory as root" on a '
 	export PATH=/opt/old/bin:/opt/old/sbin:$PATH LD_LIBRARY_PATH=/opt/old/lib KITH_SOCKET=/root/old.sock
 	kith init old --state /var/lib/kith --config /etc/kith

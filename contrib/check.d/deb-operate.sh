@@ -142,11 +142,15 @@ for host in web-2 web-3; do
 	check "the renewer of $host runs" on "$host" '
 		test -s /var/lib/kith-renew/renewer.authority; systemctl start kith-renew'
 done
-need "a program listens on port 8080 of web-2" on web-2 'systemd-run python3 -c "
+need "a program listens on port 8080 of web-2, with IPv4 only" on web-2 'systemd-run python3 -c "
 import socket
 server = socket.create_server((\"\", 8080))
 while True: server.accept()[0].close()"'
 follow kith-operations.7 'SERVICES AND DNS'
+check "a client connects to every address of that service" on web-3 'python3 -c "
+import socket
+for *_, address in socket.getaddrinfo(\"api.service.kith.internal\", 8080):
+	socket.create_connection(address[:2], 30)"'
 need "admin installs Prometheus" on admin 'apt-get install --no-install-recommends prometheus'
 {
 	echo 'global: {scrape_interval: 2s}'

@@ -6,9 +6,11 @@
 #	new_host NAME [FROM]     copies a root from debootstrap, or that of another host
 #	new_debian NAME SUITE    makes a root of another release
 #	prepare NAME SCRIPT      runs a script there with this machine's network, for apt
-#	boot NAME N COMMAND...   starts its process 1, at 192.0.2.N on a private network
+#	boot NAME N COMMAND...   starts its process 1, at 192.0.2.N and 2001:db8::N on a private network
 #	on NAME SCRIPT           runs a script on a booted host; the first failure ends it
 #	halt NAME SIGNAL         signals process 1, and returns its exit status
+#
+# A booted host also has a second card, which leads to no peer.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 : "${tap_failed:?}"
@@ -101,7 +103,11 @@ boot() {
 		new_network "$name"
 		ip_in switch "link add port$number type veth peer name eth0 netns $work/$name.net" \
 			"link set port$number master switch up"
-		ip_in "$name" "addr add 192.0.2.$number/24 dev eth0" "link set eth0 up" "route add default dev eth0"
+		ip_in "$name" "addr add 192.0.2.$number/24 dev eth0" "link set eth0 up" "route add default dev eth0" \
+			"addr add 2001:db8::$number/64 dev eth0 nodad" "route add ::/0 dev eth0"
+		ip_in switch "link add spare$number up type veth peer name eth1 netns $work/$name.net"
+		ip_in "$name" "addr add 10.0.2.$number/24 dev eth1" "addr add fd02::$number/64 dev eth1 nodad" \
+			"link set eth1 up"
 	fi
 	echo 'nameserver 127.0.0.1' >"$work/$name/etc/resolv.conf"
 	(

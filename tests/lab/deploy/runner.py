@@ -14,6 +14,7 @@ import sys
 import time
 import traceback
 
+from datacenter import add_other_cards
 from deploy.backends import KINDS
 from deploy.events import EVENTS, Site
 from lab import Lab, Net, Unavailable, _ready, check, finish, say, skip
@@ -69,9 +70,10 @@ async def play(lab, plan, proxies):
 
 
 def run_plan(plan, proxies):
-    with Lab(hosts=4, families="4", cluster=False, conf="[http]\nlisten = 127.0.0.1:8500\n") as lab:
+    with Lab(hosts=4, cluster=False, conf="[http]\nlisten = 127.0.0.1:8500\n") as lab:
         for host, name in zip(lab.hosts, ["proxy", "web-1", "web-2", "web-3"]):
             host.name = name
+            add_other_cards(host)
         lab.admit(lab.hosts)
         with open(lab.hosts[0].namespace, "rb") as namespace:
             assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
