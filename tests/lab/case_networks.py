@@ -16,8 +16,8 @@ from networks.job import Job, Pending, Wrong
 from networks.table import NETWORKS
 from networks.wiring import Group, Machine, Router, try_kernel
 
-# A job mostly waits. The limit is the kernel's table of 1024 neighbours, which all namespaces share.
-JOBS_MAX = 11
+# A job mostly waits. It takes about 70 of the kernel's 1024 neighbour entries, which all tests share.
+JOBS_MAX = 9
 
 
 def run_job(name):
