@@ -4,7 +4,10 @@
 
 1.3.0 puts IPv6 first and always gives both families. Each pair of client and server that worked then
 must work throughout. An answer that lacks an instance counts as a failed request, as it would be for a
-service of one instance. A host's clients pause from the stop of its kithd to the first answer.
+service of one instance. The exception is an instance that missed a probe on a loaded machine, because
+kithd never omits the last instance for that.
+
+A host's clients pause from the stop of its kithd to the first answer.
 """
 
 import collections
@@ -12,7 +15,7 @@ import os
 import threading
 
 import lab as programs
-from lab import BOUND_S, becomes_true, check, run, scene, skip, wait_for
+from lab import BOUND_S, becomes_true, check, run, say, scene, skip, wait_for
 from networks import answers
 from networks.job import until
 from networks.web import IPV6_ONLY, Server, fetch
@@ -41,18 +44,24 @@ class Client:
 
     def __init__(self, lab, host, lookups):
         self.host, self.lookups, self.names = host, lookups, {h.name for h in lab.hosts}
-        self.release, self.count, self.failures = "old", 0, []
+        self.release, self.count, self.doubts, self.failures = "old", 0, 0, []
         self.stopping, self.thread = threading.Event(), None
 
+    def silent(self):
+        return {row["node"] for row in answers.api(self.host, "/kith/v1/services").get("silent", [])}
+
     def request(self, lookup):
+        silent = self.silent()
         addresses = first_addresses(lookup, self.host)
+        silent |= self.silent()
+        self.doubts += bool(silent)
         reached = [fetch(self.host, address, PORT) for address in addresses]
         self.count += len(reached)
         # A caller of getaddrinfo needs the later addresses only if the first fails.
         used = addresses[:1] if lookup is answers.getaddrinfo else addresses
         dead = [f"{address} leads to {name}" for address, name in zip(used, reached)
                 if name not in self.names]
-        return dead or [f"{name} is missing" for name in self.names - set(reached)]
+        return dead or [f"{name} is missing" for name in self.names - set(reached) - silent]
 
     def work(self):
         while not self.stopping.is_set():
@@ -126,6 +135,7 @@ def upgrade(lab, address, lookups, final):
     total = sum(client.count for client in clients)
     check(f"{sum(failures.values())} of {total} requests to servers on {address} fail",
           not failures, "\n".join(f"{count} times: {failure}" for failure, count in failures.items()))
+    say(f"    {sum(client.doubts for client in clients)} lookups followed a missed probe")
 
 
 def dual_stack_servers(lab):
