@@ -63,11 +63,7 @@ static void look_up(void *ctx, const char *host, uint16_t port, uint64_t ticket)
 {
 	struct kith_daemon *d = ctx;
 
-	if (d->resolver != NULL)
-		kith_resolver_ask(d->resolver, host, port, on_resolved, d, ticket);
-	else
-		on_resolved(d, ticket, NULL, 0,
-			    "this kithd cannot resolve names; use an IP address");
+	kith_resolver_ask(d->resolver, host, port, on_resolved, d, ticket);
 }
 
 static void on_netlink(struct ev_loop *loop, ev_io *io, int events)

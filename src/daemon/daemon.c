@@ -174,6 +174,8 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	d->dns = kith_dns_start(&d->host, &d->dns_listens, d->conf);
 	d->control = d->host.control = kith_control_new(&d->host, d->rpc, &d->sockets);
 	d->resolver = kith_resolver_new(d->host.loop);
+	if (d->resolver == NULL)
+		return no_memory(r);
 	kith_addresses_start(d);
 	d->checker = kith_checker_new(&d->host, kith_offers_checks(d->offering.offers), d->resolver);
 	if (!kith_transport_start(&d->transport, &d->host, &d->listens) ||

@@ -26,9 +26,6 @@ static void resolve(void *ctx, struct kith_rpc_time t, uint64_t ticket, const ch
 		kith_join_resolved(&d->app, ticket, NULL, 0, "not an address or host name");
 	else if (*seed.host == '\0')
 		kith_join_resolved(&d->app, ticket, &seed.addr, 1, "");
-	else if (d->resolver == NULL)
-		kith_join_resolved(&d->app, ticket, NULL, 0,
-				   "this kithd cannot resolve names; use an IP address");
 	else {
 		kith_seeder_follow(d->seeder, text);
 		kith_resolver_ask(d->resolver, seed.host, seed.port, on_resolved, d, ticket);

@@ -169,9 +169,6 @@ static void start(struct kith_job *job)
 	if (kith_addr_scan(target, 0, &job->addrs[0]) == 0) {
 		job->addr_count = 1;
 		dial_next(job);
-	} else if (job->checker->resolver == NULL) {
-		kith_job_say(job, target, "this kithd cannot resolve names; use an IP address");
-		kith_job_done(job, KITH_SERVICE_CRITICAL);
 	} else {
 		memcpy(host, target, (size_t)(colon - target));
 		host[colon - target] = '\0';

@@ -23,7 +23,7 @@ struct kith_checker;
 struct kith_resolver;
 struct kith_http_checker;
 
-/* The resolver is borrowed; NULL: names are not resolved. NULL: no memory. */
+/* The resolver is borrowed. NULL: no memory. */
 struct kith_checker *kith_checker_new(struct kith_host *host, struct kith_checks *checks,
 				      struct kith_resolver *resolver);
 /* Ends what is under way, with all processes. */
