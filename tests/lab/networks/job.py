@@ -265,5 +265,6 @@ class Job:
         until(is_healthy, gap_s=1)
         self.settle()
 
-    STEPS = (join, register, drain, status, restart_server, restart_client, power_cut, power_on, event,
-             status)
+    # The client restarts once while kithd still waits for a silent family, and once after its verdict.
+    STEPS = (join, register, restart_client, drain, status, restart_server, power_cut, power_on,
+             restart_client, event, status)
