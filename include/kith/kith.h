@@ -323,10 +323,9 @@ KITH_API KITH_MUST_USE int kith_node_join(struct kith_node *n, kith_us now,
  * kith_node_join() stays, unless this function has listed it too. Errors as for kith_node_join(). */
 KITH_API KITH_MUST_USE int kith_node_set_seeds(struct kith_node *n, kith_us now,
 					       const struct kith_addr *seeds, size_t count);
-/* Replaces the addresses of kith_config.addrs and announces them; does nothing if they are the same.
- * The list may end in addresses with port 0: this node's services may use them, but kith_member omits them
- * and peers send nothing there. The addresses are copied. KITH_EINVAL: count is not 1 to KITH_ADDRS_MAX,
- * or an address cannot be dialled. KITH_ESTATE: the node has left. */
+/* Replaces kith_config.addrs with a copy of these, and announces any change. The list may end in addresses
+ * with port 0, which only this node's services use; kith_member omits those. KITH_EINVAL: count is not 1
+ * to KITH_ADDRS_MAX, or an address cannot be dialled. KITH_ESTATE: the node has left. */
 KITH_API KITH_MUST_USE int kith_node_advertise(struct kith_node *n, kith_us now,
 					       const struct kith_addr *addrs, size_t count);
 /* Says that we leave; LEAVE_DONE follows within 3 s. KITH_ESTATE when done before. */

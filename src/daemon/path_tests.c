@@ -35,6 +35,7 @@ void kith_path_tests_configure(struct kith_daemon *d)
 {
 	kith_families_configure(&d->directory,
 				kith_conf_number(d->conf, KITH_OPTION_ANSWERS_FAMILIES) == 0);
+	kith_netwatch_lack_ipv4(d->host.netwatch, kith_families_lack_ipv4(&d->directory.families));
 }
 
 /* New tests replace an unreadable file within seconds, so it does not prevent a start. */
@@ -78,6 +79,7 @@ static void finish(struct kith_running_test *r)
 	else if (omitted == 0)
 		kith_log(d->host.log, FAMILY_RESTORED, kith_f_text("node", m->name),
 			 kith_f_number("port", r->test.to[0].port));
+	kith_netwatch_lack_ipv4(d->host.netwatch, kith_families_lack_ipv4(&d->directory.families));
 	release(r);
 }
 

@@ -138,6 +138,8 @@ static bool is_ipv6_first(struct kith_family_order *o, const struct kith_adverti
 {
 	size_t ipv6 = 0;
 
+	if (in->lacks_ipv4)
+		return true;
 	for (size_t i = 0; i < in->seed_count; i++)
 		ipv6 += in->seeds[i].family == 6;
 	if (in->seed_count > 0 && (ipv6 == 0 || ipv6 == in->seed_count))
@@ -214,8 +216,8 @@ bool kith_advertise_has_service(const struct kith_advertise_inputs *in, const st
 	return false;
 }
 
-/* Peers accept a service only at an advertised address. So an address that is added to the interface, such
- * as a floating one, does not displace the address of a service. */
+/* An address that is added to the interface, such as a floating one, does not displace the address of a
+ * service, which is known to work. */
 static const struct kith_route *keep_served(const struct kith_routes *r, const struct kith_route *best,
 					    const struct kith_advertise_inputs *in)
 {

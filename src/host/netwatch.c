@@ -226,6 +226,13 @@ void kith_netwatch_touch(struct kith_netwatch *w)
 	schedule(w, delay_us);
 }
 
+void kith_netwatch_lack_ipv4(struct kith_netwatch *w, bool lacks_ipv4)
+{
+	if (w->inputs.lacks_ipv4 != lacks_ipv4)
+		kith_netwatch_touch(w);
+	w->inputs.lacks_ipv4 = lacks_ipv4;
+}
+
 void kith_netwatch_event(struct kith_netwatch *w, const struct kith_event *e)
 {
 	if (e->kind <= KITH_EVENT_REAPED || e->kind == KITH_EVENT_SEED)

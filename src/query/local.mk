@@ -215,6 +215,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/forget.h \
 	%D%/services/families.c \
 	%D%/services/families.h \
+	%D%/services/families_in.h \
+	%D%/services/families_table.c \
 	%D%/services/review.c \
 	%D%/services/review.h \
 	%D%/services/routing.c \

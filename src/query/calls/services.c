@@ -34,7 +34,8 @@ void kith_services_write_warning(struct kith_request *r, const char *id)
 	const struct kith_definition *d = kith_offers_find(offers, id);
 	char text[KITH_MISPLACED_BYTES];
 
-	if (d != NULL && kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, text, sizeof(text)))
+	if (d != NULL &&
+	    kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, text, sizeof(text)))
 		kith_write_key_text(&r->w, "warning", text);
 }
 

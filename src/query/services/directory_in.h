@@ -7,7 +7,6 @@
  *	directory_names.c     decides which member holds a shared name
  *	directory_offers.c    stores and finds service instances
  *	directory_groups.c    counts the entries that share a name
- *	families.c            takes a dead address family out of the instances
  */
 #ifndef KITH_QUERY_DIRECTORY_IN_H
 #define KITH_QUERY_DIRECTORY_IN_H
@@ -48,8 +47,8 @@ struct kith_listed_member {
 	struct kith_member member; /* first, so that a member's address is its entry's */
 	struct kith_ranked by_id, by_name;
 	struct kith_ranked *offers; /* owned, by key */
-	struct kith_ranked *paths;  /* owned, by port; of families.c */
-	const uint8_t *hosts; /* for kith_listed_hosts(); NULL unless it is remote and dual-stack */
+	struct kith_ranked *paths;  /* owned, by port; of families_table.c */
+	const uint8_t *hosts; /* of families_table.c; NULL unless it is remote and dual-stack */
 	struct kith_link in_review;
 	struct kith_tenure tenure;
 	struct kith_alone_member alone;
@@ -119,8 +118,6 @@ void kith_listed_members_sweep(struct kith_directory *d);
 /* Queues a member of the directory for review.h. */
 void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid *mid);
 
-/* Returns kith_address_list() of a member that has `hosts`. */
-struct kith_bytes kith_listed_hosts(const struct kith_listed_member *m, uint8_t omitted_family);
 bool kith_members_share_addresses(const struct kith_member *x, const struct kith_member *y);
 /* Returns the rank of the first member of this name. */
 uint32_t kith_listed_name_rank(const struct kith_directory *d, const char *name);
@@ -148,19 +145,5 @@ void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kit
 void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_member *owner);
 /* Updates the offers whose kith_families_addrs() has changed. */
 void kith_listed_offers_readdress(struct kith_directory *d, struct kith_listed_member *owner);
-
-/* The member is new, or has other addresses. */
-void kith_families_on_addresses(struct kith_directory *d, struct kith_listed_member *m);
-/* The instance has changed. is_new: the answers have not had it at this port and these addresses.
- */
-void kith_families_on_offer(struct kith_directory *d, struct kith_listed_member *m,
-			    const struct kith_listed_offer *e, bool is_new);
-/* Adds the member's paths that programs have asked for, and drops those without an instance. */
-void kith_families_review(struct kith_directory *d, struct kith_listed_member *m);
-void kith_families_drop(struct kith_directory *d, struct kith_listed_member *m);
-/* Returns the addresses for the answers; borrowed from the member or the instance. */
-struct kith_bytes kith_families_addrs(const struct kith_directory *d,
-				      const struct kith_listed_member *m,
-				      const struct kith_listed_offer *e);
 
 #endif

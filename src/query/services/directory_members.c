@@ -2,7 +2,7 @@
 #include "query/services/directory_in.h"
 #include "base/addr.h"
 #include "base/mem.h"
-#include "query/services/address.h"
+#include "query/services/families_in.h"
 
 struct kith_listed_address {
 	struct kith_ranked link;
@@ -152,37 +152,13 @@ static void release(struct kith_directory *d, const struct kith_listed_member *e
 	kith_mem_free(d->alloc, e->addresses);
 }
 
-/* kith_listed_member.hosts has a list without each of these families, behind a byte for its length.
- */
-static const uint8_t omissions[] = {0, 4, 6};
-
-static struct kith_bytes write_hosts(const struct kith_member *m, uint8_t *out)
-{
-	size_t len = 0;
-
-	for (size_t i = 0; i < sizeof(omissions) && !m->self && kith_address_is_dual(m); i++) {
-		out[len] = (uint8_t)kith_address_list(m, omissions[i], out + len + 1).len;
-		len += 1u + out[len];
-	}
-	return (struct kith_bytes){out, len};
-}
-
-struct kith_bytes kith_listed_hosts(const struct kith_listed_member *m, uint8_t omitted_family)
-{
-	const uint8_t *at = m->hosts;
-
-	for (size_t i = 0; i + 1 < sizeof(omissions) && omissions[i] != omitted_family; i++)
-		at += 1 + *at;
-	return (struct kith_bytes){at + 1, *at};
-}
-
 /* Gives the entry its groups and its own copy of the member. Returns false without memory. */
 static bool acquire(struct kith_directory *d, struct kith_listed_member *e,
 		    const struct kith_member *m)
 {
 	struct kith_bytes name = kith_bytes_of(m->name), zone = kith_bytes_of(m->zone);
-	uint8_t lists[sizeof(omissions) * (1 + KITH_ADDRESS_LIST_BYTES)], *at;
-	const struct kith_bytes hosts = write_hosts(m, lists);
+	uint8_t lists[KITH_HOSTS_BYTES], *at;
+	const struct kith_bytes hosts = kith_families_write_hosts(m, lists);
 
 	e->name = kith_name_group_join(d, &d->sets.member_names, name);
 	e->zone = kith_name_group_join(d, &d->sets.zones, zone);

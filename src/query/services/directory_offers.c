@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "query/services/aliases.h"
+#include "query/services/families_in.h"
 #include "query/services/grade.h"
 #include "query/services/review.h"
 #include "query/services/weights.h"

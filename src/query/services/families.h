@@ -56,6 +56,8 @@ int kith_families_conclude(struct kith_directory *d, kith_us now,
 			   const struct kith_path_test *test);
 /* Returns the family to omit from the addresses of a member of the directory, or 0. */
 uint8_t kith_families_omitted(const struct kith_directory *d, const struct kith_member *m);
+/* Returns true if most of the tested members answer only over IPv6. */
+bool kith_families_lack_ipv4(const struct kith_families *t);
 
 /* Walks the results that a restart must keep, from *cursor = NULL. Returns false at the end. */
 bool kith_families_entry(struct kith_directory *d, struct kith_link **cursor,

@@ -126,7 +126,8 @@ void kith_offers_def(const struct kith_offers *o, const struct kith_definition *
 		def->note = reason;
 }
 
-static int put_without(const struct kith_offers *o, kith_us now, struct kith_service_def def, uint8_t family)
+static int put_without(const struct kith_offers *o, kith_us now, struct kith_service_def def,
+		       uint8_t family)
 {
 	uint8_t addrs[KITH_ADDRESS_LIST_BYTES];
 	struct kith_member self;

@@ -12,8 +12,6 @@
 
 enum { HOST_BYTES_MAX = 255 };
 
-#define SOCKETS_GAP_US (2 * KITH_SECOND) /* no event announces a new socket */
-
 void kith_offers_set_own_test(struct kith_offers *o, kith_own_test_f *is_own, void *ctx)
 {
 	o->is_own = is_own;
@@ -178,32 +176,6 @@ bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition
 	if (missing >= 0)
 		offer->missing_family = (uint8_t)missing;
 	return offer->missing_family != former;
-}
-
-static bool has_further_addrs(const struct kith_offers *o)
-{
-	for (uint32_t i = 0; i < o->count; i++)
-		if (o->all[i]->is_at_host && o->all[i]->obstacle == 0 &&
-		    kith_offers_place(o, o->all[i]) == KITH_PLACED_THERE &&
-		    kith_offers_address_right(o, o->all[i]) == KITH_ADDRESSES_OWN)
-			return true;
-	return false;
-}
-
-/* A check that starts to pass has found a new server, whose family belongs in the same record. */
-void kith_offers_follow_sockets(struct kith_offers *o, kith_us now)
-{
-	const bool had_further_addrs = o->has_further_addrs;
-
-	if (now < o->sockets_at && o->told == kith_checks_revision(o->checks))
-		return;
-	o->sockets_at = now + SOCKETS_GAP_US;
-	o->has_further_addrs = has_further_addrs(o);
-	for (uint32_t i = 0; i < o->count; i++)
-		if ((kith_offers_find_family(o, o->all[i]) ||
-		     o->has_further_addrs != had_further_addrs) &&
-		    kith_offers_tell(o, now, o->all[i]) == KITH_ENOMEM)
-			kith_offers_review_by(o, o->sockets_at);
 }
 
 bool kith_offers_follow_self(struct kith_offers *o)

@@ -110,8 +110,6 @@ struct kith_bytes kith_offers_addrs(const struct kith_offers *o, const struct ki
 enum kith_placement kith_offers_place(const struct kith_offers *o, const struct kith_definition *d);
 /* Updates offer->missing_family. Returns true if it has changed. */
 bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition *offer);
-/* Publishes the services again whose servers now listen in other families. */
-void kith_offers_follow_sockets(struct kith_offers *o, kith_us now);
 /* Returns an address of the service that this host can neither publish nor replace, or no bytes. */
 struct kith_bytes kith_offers_absent_address(const struct kith_offers *o, const struct kith_definition *d);
 /* Updates o->advertised. Returns true if the member's addresses or certificate have changed. */
@@ -134,6 +132,8 @@ void kith_offers_settle(struct kith_offers *o, kith_us now, struct kith_definiti
 			int former_obstacle);
 /* Publishes or withholds each service, if the facts may have changed. */
 void kith_offers_review(struct kith_offers *o, kith_us now);
+/* Publishes the services again whose servers now listen in other families. */
+void kith_offers_follow_sockets(struct kith_offers *o, kith_us now);
 
 /* offers_check.c */
 /* Replaces the checks of the host by those of `d`. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define RETRY_GAP (5 * KITH_SECOND) /* no event announces a new host name or socket */
+#define SOCKETS_GAP_US (2 * KITH_SECOND)
 
 static bool is_obstacle(int rc)
 {
@@ -127,6 +128,32 @@ void kith_offers_review(struct kith_offers *o, kith_us now)
 		review(o, now, o->all[i]);
 	o->memo = NULL;
 	o->queue_revision = 0; /* an application may wait at an address that has returned */
+}
+
+static bool has_further_addrs(const struct kith_offers *o)
+{
+	for (uint32_t i = 0; i < o->count; i++)
+		if (o->all[i]->is_at_host && o->all[i]->obstacle == 0 &&
+		    kith_offers_place(o, o->all[i]) == KITH_PLACED_THERE &&
+		    kith_offers_address_right(o, o->all[i]) == KITH_ADDRESSES_OWN)
+			return true;
+	return false;
+}
+
+/* A check that starts to pass has found a new server, whose family belongs in the same record. */
+void kith_offers_follow_sockets(struct kith_offers *o, kith_us now)
+{
+	const bool had_further_addrs = o->has_further_addrs;
+
+	if (now < o->sockets_at && o->told == kith_checks_revision(o->checks))
+		return;
+	o->sockets_at = now + SOCKETS_GAP_US;
+	o->has_further_addrs = has_further_addrs(o);
+	for (uint32_t i = 0; i < o->count; i++)
+		if ((kith_offers_find_family(o, o->all[i]) ||
+		     o->has_further_addrs != had_further_addrs) &&
+		    kith_offers_tell(o, now, o->all[i]) == KITH_ENOMEM)
+			kith_offers_review_by(o, o->sockets_at);
 }
 
 bool kith_offers_allows_name(const struct kith_offers *o, const struct kith_definition *d)

@@ -2,7 +2,7 @@
 #include "query/services/review.h"
 #include "base/glob.h"
 #include "base/time.h"
-#include "query/services/directory_in.h"
+#include "query/services/families_in.h"
 #include "query/services/grade.h"
 
 enum { AGE_S = 3600, ASKED_AGES = 2 };

@@ -433,7 +433,8 @@ static void unadvertised_service(struct kith_condition *s)
 
 	for (uint32_t i = 0; offers != NULL && (d = kith_offers_at(offers, i)) != NULL; i++) {
 		if (!d->is_at_host || d->obstacle != 0 ||
-		    !kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, message, sizeof(message)))
+		    !kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, message,
+						    sizeof(message)))
 			continue;
 		kith_problem(s, KITH_PROBLEM(ADDRESS_NOT_ADVERTISED), "%s", message);
 		return;

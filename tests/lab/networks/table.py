@@ -137,6 +137,11 @@ def firewall_admits_ipv6(hosts):
     hosts.firewall(REPLIES, "ip6 saddr 2001:db8:9::/64 accept", "reject")
 
 
+@network(lambda client, server: "64" if client == server else "6", seeds=(SEED4, SEED6), exporter="::")
+def firewall_admits_ipv6_seed_of_two(hosts):
+    firewall_admits_ipv6(hosts)
+
+
 @network("46")
 def firewall_closes_ipv6_gossip(hosts):
     dual_stack(hosts)

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/services/families_in.h: the table of paths, in families_table.c. The directory fills the
+ * table and answers from it, and families.c tests its paths.
+ */
+#ifndef KITH_QUERY_FAMILIES_IN_H
+#define KITH_QUERY_FAMILIES_IN_H
+
+#include "query/services/address.h"
+#include "query/services/directory_in.h"
+
+enum kith_path_basis {
+	KITH_PATH_INHERITED, /* no evidence: the member's gossip port decides */
+	KITH_PATH_UNTESTED,  /* new, so only one family is given */
+	KITH_PATH_REFUSED,   /* nothing listens, and only the first family reported that */
+	KITH_PATH_PROVEN     /* a connection was accepted */
+};
+
+struct kith_tested_path {
+	struct kith_ranked in_member;
+	struct kith_link in_all;
+	struct kith_listed_member *member;
+	kith_us due_at;
+	uint16_t port;
+	enum kith_path_basis basis;
+	uint8_t omitted; /* a family, or 0 */
+	uint8_t misses, retries;
+	bool is_in_test, is_used;
+};
+
+/* --- for the directory --- */
+
+enum { KITH_HOSTS_BYTES = 3 * (1 + KITH_ADDRESS_LIST_BYTES) };
+
+/* Encodes kith_listed_member.hosts, or nothing unless the member is remote and dual-stack. */
+struct kith_bytes kith_families_write_hosts(const struct kith_member *m,
+					    uint8_t out[KITH_HOSTS_BYTES]);
+/* The member is new, or has other addresses. */
+void kith_families_on_addresses(struct kith_directory *d, struct kith_listed_member *m);
+/* The instance has changed. is_new: the answers have not had it at this port and these addresses.
+ */
+void kith_families_on_offer(struct kith_directory *d, struct kith_listed_member *m,
+			    const struct kith_listed_offer *e, bool is_new);
+/* Adds the member's paths that programs have asked for, and drops those without an instance. */
+void kith_families_review(struct kith_directory *d, struct kith_listed_member *m);
+void kith_families_drop(struct kith_directory *d, struct kith_listed_member *m);
+/* Returns the addresses for the answers; borrowed from the member or the instance. */
+struct kith_bytes kith_families_addrs(const struct kith_directory *d,
+				      const struct kith_listed_member *m,
+				      const struct kith_listed_offer *e);
+
+/* --- for families.c --- */
+
+uint8_t kith_families_second(const struct kith_families *t);
+struct kith_tested_path *kith_path_of(struct kith_link *link);
+struct kith_tested_path *kith_path_find(const struct kith_listed_member *m, uint16_t port);
+/* Returns NULL if the table is full, or without memory. */
+struct kith_tested_path *kith_path_add(struct kith_directory *d, struct kith_listed_member *m,
+				       uint16_t port, enum kith_path_basis basis, uint8_t omitted);
+/* Makes its test due. */
+void kith_path_hurry(struct kith_families *t, struct kith_tested_path *p);
+/* Returns true for a gossip port that lacks a family. */
+bool kith_path_is_broken(const struct kith_tested_path *p);
+
+#endif
