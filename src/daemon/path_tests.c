@@ -156,9 +156,17 @@ kith_us kith_path_tests_turn(struct kith_daemon *d)
 	return KITH_NEVER; /* the end of a test wakes the loop */
 }
 
+/* A family that still waits for its first test must stay out of the next process's answers. */
 void kith_path_tests_stop(struct kith_daemon *d)
 {
-	for (int i = 0; i < KITH_PATH_TESTS_MAX; i++)
-		if (d->path_tests.slots[i].daemon != NULL)
-			release(&d->path_tests.slots[i]);
+	bool was_testing = false;
+
+	for (int i = 0; i < KITH_PATH_TESTS_MAX; i++) {
+		if (d->path_tests.slots[i].daemon == NULL)
+			continue;
+		release(&d->path_tests.slots[i]);
+		was_testing = true;
+	}
+	if (was_testing || d->path_tests.file.is_outdated)
+		kith_stored_save(d, &d->path_tests.last_file, &kind);
 }

@@ -21,6 +21,8 @@ struct kith_path_tests {
 		ev_timer timeout;
 	} slots[KITH_PATH_TESTS_MAX];
 	struct kith_stored file;
+	struct kith_stored
+		last_file; /* the write at the stop, which cannot wait for an earlier one */
 	uint64_t stored_revision;
 };
 

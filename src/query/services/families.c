@@ -142,7 +142,7 @@ static void judge(struct kith_tested_path *p, kith_us now, const struct kith_pat
 /* A restart assumes that a path works if its member's gossip port does. */
 static bool is_stored(const struct kith_families *t, const struct kith_tested_path *p)
 {
-	return p->basis >= KITH_PATH_REFUSED && (p->omitted != 0 || t->broken > 0);
+	return p->basis != KITH_PATH_INHERITED && (p->omitted != 0 || t->broken > 0);
 }
 
 int kith_families_conclude(struct kith_directory *d, kith_us now, const struct kith_path_test *test)
@@ -163,7 +163,7 @@ int kith_families_conclude(struct kith_directory *d, kith_us now, const struct k
 	if (p->basis == was.basis && p->omitted == was.omitted)
 		return -1;
 	kith_listed_offers_readdress(d, m);
-	t->revision += is_stored(t, &was) || is_stored(t, p);
+	t->revision += p->is_on_disk || is_stored(t, p);
 	if (was.basis == KITH_PATH_PROVEN)
 		hurry_oldest(t, SPREAD);
 	return p->omitted != (was.basis >= KITH_PATH_REFUSED ? was.omitted : 0) ? p->omitted : -1;
@@ -186,14 +186,15 @@ enum { PORT_AT = sizeof(struct kith_mid), OMITTED_AT = PORT_AT + 2, PROVEN_AT };
 bool kith_families_entry(struct kith_directory *d, struct kith_link **cursor,
 			 uint8_t entry[KITH_PATH_ENTRY_BYTES])
 {
-	const struct kith_tested_path *p;
+	struct kith_tested_path *p;
 
 	do {
 		*cursor = *cursor != NULL ? (*cursor)->next : d->families.all.next;
 		if (*cursor == &d->families.all)
 			return false;
 		p = kith_path_of(*cursor);
-	} while (!is_stored(&d->families, p));
+		p->is_on_disk = is_stored(&d->families, p);
+	} while (!p->is_on_disk);
 	memcpy(entry, &p->member->member.mid, sizeof(struct kith_mid));
 	kith_put_u16(entry + PORT_AT, p->port);
 	entry[OMITTED_AT] = p->omitted;
@@ -204,6 +205,7 @@ bool kith_families_entry(struct kith_directory *d, struct kith_link **cursor,
 bool kith_families_restore(struct kith_directory *d, struct kith_bytes entry)
 {
 	struct kith_listed_member *m;
+	struct kith_tested_path *p = NULL;
 	struct kith_mid mid;
 	uint16_t port;
 
@@ -213,8 +215,10 @@ bool kith_families_restore(struct kith_directory *d, struct kith_bytes entry)
 	port = kith_get_u16(entry.p + PORT_AT);
 	m = kith_listed_member_find(d, &mid);
 	if (m != NULL && m->hosts != NULL && kith_path_find(m, port) == NULL)
-		(void)kith_path_add(d, m, port,
-				    entry.p[PROVEN_AT] ? KITH_PATH_PROVEN : KITH_PATH_REFUSED,
-				    entry.p[OMITTED_AT]);
+		p = kith_path_add(d, m, port,
+				  entry.p[PROVEN_AT] ? KITH_PATH_PROVEN : KITH_PATH_REFUSED,
+				  entry.p[OMITTED_AT]);
+	if (p != NULL)
+		p->is_on_disk = true;
 	return true;
 }

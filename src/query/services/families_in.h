@@ -25,7 +25,7 @@ struct kith_tested_path {
 	enum kith_path_basis basis;
 	uint8_t omitted; /* a family, or 0 */
 	uint8_t misses, retries;
-	bool is_in_test, is_used;
+	bool is_in_test, is_used, is_on_disk;
 };
 
 /* --- for the directory --- */
