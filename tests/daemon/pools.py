@@ -65,7 +65,8 @@ def pool_life():
     web.kith("reload")
     check("the host outlives its ticket and a crash", until(lambda: web.sees(first) and first.sees(web)))
     ticket = first.kith("ticket", "-a", "web.pool").stdout
-    shutil.copytree("web-1", "web-2")  # from an image of a renewed host
+    # From an image of a renewed host. Its kithd runs, so a temporary file can vanish during the copy.
+    shutil.copytree("web-1", "web-2", ignore=shutil.ignore_patterns("*.tmp.*"))
     second, third = joined(clock, first, "web-2", ticket), Host("web-3", clock)
     third.install(ticket, "-n", "web-3")
     third.start(first)
