@@ -99,6 +99,20 @@ static int missing_family(void *ctx, uint16_t port)
 	return kith_bound_missing_family(bound(ctx), port);
 }
 
+static bool has_server(void *ctx, const struct kith_addr *a)
+{
+	struct kith_daemon *d = ctx;
+	const struct kith_definition *offer;
+	struct kith_addr at = *a;
+
+	for (uint32_t i = 0; (offer = kith_offers_at(d->offering.offers, i)) != NULL; i++) {
+		at.port = offer->port;
+		if (kith_bound_has(bound(d), &at))
+			return true;
+	}
+	return false;
+}
+
 static enum kith_placement place(void *ctx, const struct kith_addr *a)
 {
 	struct kith_daemon *d = ctx;
@@ -115,6 +129,8 @@ void kith_addresses_start(struct kith_daemon *d)
 
 	kith_offers_set_network(d->offering.offers,
 				(struct kith_offers_network){place, missing_family, d});
+	in.has_server = has_server;
+	in.server_ctx = d;
 	in.next_service = next_service;
 	in.services = d->offering.offers;
 	d->seeder = kith_seeder_new(d->host.node, look_up, d);

@@ -9,7 +9,6 @@
 #include <string.h>
 
 enum { VOTERS_MAX = 32 }; /* members; they are sorted by id, so the first ones are a random sample */
-enum { SUBNET_BYTES = 8 };
 
 /* One vote of a class outweighs all votes of the classes below. Seeds rank above members because the
  * operator chose their addresses, while a member may itself have picked the wrong card. */
@@ -179,13 +178,6 @@ static void report_choice(const struct kith_advertise_inputs *in, const struct k
 		in->on_choice(in->ctx, &chosen->source, others);
 }
 
-/* The kernel sends from the newest IPv6 address of a subnet, and lists that address first. */
-static bool is_older_neighbour(const struct kith_route *route, const struct kith_route *best)
-{
-	return route > best && route->source.family == 6 &&
-	       memcmp(route->source.ip, best->source.ip, SUBNET_BYTES) == 0;
-}
-
 static bool next_service(const struct kith_advertise_inputs *in, uint64_t *cursor, struct kith_bytes *addrs)
 {
 	struct kith_service s;
@@ -229,8 +221,9 @@ static const struct kith_route *keep_served(const struct kith_routes *r, const s
 
 		if (route->interface != best->interface || route->source.family != best->source.family ||
 		    route->is_unusable || route->is_expiring ||
-		    !(is_proven || is_older_neighbour(route, best)) ||
-		    !kith_advertise_has_service(in, &route->source))
+		    !(is_proven || kith_route_is_older(route, best)) ||
+		    !(kith_advertise_has_service(in, &route->source) ||
+		      (in->has_server != NULL && in->has_server(in->server_ctx, &route->source))))
 			continue;
 		if (is_proven)
 			return route;

@@ -54,6 +54,9 @@ struct kith_advertise_inputs {
 	 * NULL stands for the services that the node publishes. */
 	bool (*next_service)(const void *services, uint64_t *cursor, struct kith_bytes *addrs);
 	const void *services;
+	/* Returns whether the server of a local service is bound to the address; may be NULL. */
+	bool (*has_server)(void *server_ctx, const struct kith_addr *a);
+	void *server_ctx;
 	bool lacks_ipv4; /* the peers answer only over IPv6 */
 	bool is_known; /* members have known this process, so its addresses are not provisional */
 };

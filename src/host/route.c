@@ -329,6 +329,15 @@ bool kith_routes_matches(const struct kith_routes *r, const struct kith_selector
 	return matches(find(r, a), pattern, interface_of(pattern));
 }
 
+/* The kernel sends from the newest IPv6 address of a subnet, and lists that address first. */
+bool kith_route_is_older(const struct kith_route *a, const struct kith_route *b)
+{
+	enum { SUBNET_BYTES = 8 };
+
+	return a > b && a->source.family == 6 && a->interface == b->interface &&
+	       memcmp(a->source.ip, b->source.ip, SUBNET_BYTES) == 0;
+}
+
 struct kith_addr kith_routes_select(const struct kith_routes *r,
 				    const struct kith_selector *pattern, uint8_t family,
 				    const struct kith_addr *held)
@@ -347,6 +356,11 @@ struct kith_addr kith_routes_select(const struct kith_routes *r,
 							     : rank(route) > rank(best)))
 			best = route;
 	}
+	for (const struct kith_route *route = best; best != NULL && route < r->all + r->count;
+	     route++)
+		if (kith_route_is_older(route, best) && !route->is_expiring &&
+		    matches(route, pattern, interface))
+			best = route; /* a newer one may be floating */
 	if (kept != NULL && kept->interface == best->interface && !kept->is_expiring)
 		best = kept;
 	return best != NULL ? best->source : (struct kith_addr){0};

@@ -44,6 +44,8 @@ void kith_routes_vote(struct kith_routes *r, const struct kith_addr *to, uint64_
 		      bool is_only);
 /* Returns the address to advertise for family 4 or 6; NULL if none leads to the cluster. */
 const struct kith_route *kith_routes_best(const struct kith_routes *r, uint8_t family);
+/* Returns whether both are IPv6 addresses of one subnet, and the host got `a` first. */
+bool kith_route_is_older(const struct kith_route *a, const struct kith_route *b);
 /* Returns whether an interface or a subnet covers this local address. */
 bool kith_routes_matches(const struct kith_routes *r, const struct kith_selector *pattern,
 			 const struct kith_addr *a);

@@ -126,4 +126,17 @@ def further_addresses(lab):
     expect(viewer, "site2", [], "a service goes with its address")
 
 
-run(*(scene([story], hosts=2) for story in (a_new_firewall_rule, changing_sockets, further_addresses)))
+def a_floating_ipv6_address(lab):
+    viewer, host = lab.hosts
+    with server(host, V6, 80):
+        host.kith("register", "web:80")
+        ip(host, "addr add fd77::100/64 dev kith0 nodad")
+        for setting in "advertise=auto", "advertise=kith0", "listen=kith0":
+            host.stop()
+            start(host, "-o", f"network.{setting}")
+            check(f"with {setting}, the server keeps its address", addresses(host, "web") == [V6])
+        expect(viewer, "web", [V6], "and peers agree")
+
+
+run(*(scene([story], hosts=2)
+      for story in (a_new_firewall_rule, changing_sockets, further_addresses, a_floating_ipv6_address)))
