@@ -96,6 +96,13 @@ def changing_sockets(lab):
         check("the first record is right, also for localhost", addresses(host, "local") == [V4])
         host.move()
         expect(viewer, "local", [host.address()], "such a service moves with its host")
+        ip(host, f"addr del {host.address()}/16 dev kith0")
+        expect(host, "local", [], "it is out while its host has only IPv6")
+        host.kill()
+        start(host)
+        check("also after a crash", "only on IPv4" in str(host.kith("services", "local", "--all")))
+        ip(host, f"addr add {V4}/16 dev kith0")
+        expect(viewer, "local", [V4], "it returns with IPv4")
 
 
 def further_addresses(lab):

@@ -134,6 +134,11 @@ static int put_without(const struct kith_offers *o, kith_us now, struct kith_ser
 
 	kith_node_self(o->node, &self);
 	def.addrs = kith_address_list(&self, family, addrs);
+	if (!kith_text_next(def.addrs, &(size_t){0}, &(struct kith_bytes){0})) {
+		def.health = KITH_SERVICE_CRITICAL;
+		def.note = family == 6 ? "it listens only on IPv4, which its host does not advertise"
+				       : "it listens only on IPv6, which its host does not advertise";
+	}
 	return kith_node_service_put(o->node, now, &def);
 }
 

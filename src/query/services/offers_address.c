@@ -161,6 +161,19 @@ struct kith_bytes kith_offers_addrs(const struct kith_offers *o,
 				     : addrs_of(offer);
 }
 
+/* A host with IPv6 alone often waits for its IPv4 lease. Behind NAT, the sockets prove nothing. */
+static bool may_lack_family(const struct kith_offers *o, const struct kith_member *self,
+			    uint8_t former)
+{
+	struct kith_addr host = self->addrs[0];
+	char text[KITH_ADDR_TEXT_MAX];
+
+	host.port = 0;
+	return former != 0 || kith_address_is_dual(self) ||
+	       (host.family == 6 && !kith_addr_is_loopback(&host) && o->is_own != NULL &&
+		o->is_own(o->own_ctx, kith_addr_print(&host, text, sizeof(text))));
+}
+
 /* A server that restarts has no socket for a moment, so the last result stays. */
 bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition *offer)
 {
@@ -169,7 +182,8 @@ bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition
 	int missing = 0;
 
 	kith_node_self(o->node, &self);
-	if (o->network.missing_family != NULL && offer->port != 0 && kith_address_is_dual(&self) &&
+	if (o->network.missing_family != NULL && offer->port != 0 &&
+	    may_lack_family(o, &self, former) &&
 	    (!kith_text_next(addrs_of(offer), &(size_t){0}, &(struct kith_bytes){0}) ||
 	     (offer->is_at_host && is_replaced(o, offer))))
 		missing = o->network.missing_family(o->network.ctx, offer->port);
