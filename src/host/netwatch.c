@@ -79,11 +79,21 @@ static bool lists(const struct kith_advertised *list, const struct kith_addr *a)
 	return false;
 }
 
+/* Every Docker host and every VirtualBox guest has one of these, so a client would reach itself. */
+static bool is_on_every_host(const struct kith_addr *a)
+{
+	static const struct kith_addr shared[] = {{.family = 4, .ip = {172, 17, 0, 1}},
+						  {.family = 4, .ip = {10, 0, 2, 15}}};
+
+	return kith_addr_is_loopback(a) ||
+	       kith_addr_is_among(a, shared, sizeof shared / sizeof *shared);
+}
+
 static bool add_served(struct kith_netwatch *w, struct kith_advertised *list, struct kith_addr a)
 {
-	if (list->count == KITH_ADDRS_MAX || kith_addr_is_loopback(&a) || !is_local(w, &a))
-		return false;
 	a.port = 0;
+	if (list->count == KITH_ADDRS_MAX || is_on_every_host(&a) || !is_local(w, &a))
+		return false;
 	list->addrs[list->count++] = a;
 	return true;
 }

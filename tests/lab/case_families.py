@@ -109,6 +109,9 @@ def further_addresses(lab):
     viewer, host = lab.hosts
     ip(host, *(f"addr add 10.77.9.{n}/16 dev kith0" for n in (1, 2, 3)))
     host.kith("register", "web:82")
+    ip(host, "link add docker0 up type bridge", "addr add 172.17.0.1/16 dev docker0")
+    answer = host.kith("register", "app:84", "--addr", "172.17.0.1")["registered"]
+    check("Docker's address is replaced", "warning" in answer and addresses(host, "app") == [V4, V6])
     for n in 1, 2:
         host.kith("register", f"site{n}:82", "--addr", f"10.77.9.{n}")
         check("a service starts at its own address", addresses(host, f"site{n}") == [f"10.77.9.{n}"])

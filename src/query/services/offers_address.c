@@ -235,8 +235,9 @@ bool kith_offers_describe_misplaced(const struct kith_offers *o, const struct ki
 	kith_text_str(&t, d->id);
 	kith_text_str(&t, " cannot be published at ");
 	kith_text_mem(&t, (const char *)host.p, host.len);
-	kith_text_str(&t, ", which this host does not advertise (it is behind NAT, down, or a "
-			  "fifth address)");
+	kith_text_str(&t,
+		      ", which this host does not advertise (it is behind NAT, shared, down, or a "
+		      "fifth address)");
 	if (placement == KITH_PLACED_ELSEWHERE)
 		kith_text_str(&t, "; answers give the advertised addresses");
 	return true;

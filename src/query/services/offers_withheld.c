@@ -191,7 +191,7 @@ void kith_offers_explain(const struct kith_offers *o, const struct kith_definiti
 	} else {
 		kith_text_str(&t, "this host does not have the address ");
 		kith_text_mem(&t, (const char *)absent.p, absent.len);
-		out->hint =
-			"wait for the address; if it is another host's: kith renew HOST --external";
+		out->hint = "a floating address needs no action; for a remote server: kith renew "
+			    "HOST --external";
 	}
 }
