@@ -335,6 +335,7 @@ def dead_names_end_before_a_join_does(w):
     w.restart(PLAIN)
     dead, some = json.loads(w.kith("join", "x.dead.test", "_some._udp.test", "--json", code=6))["seeds"]
     assert (dead["result"], some["addr"]) == ("unresolved", "127.0.0.7:2"), (dead, some)
+    w.kith("join", "y.dead.test", "z.dead.test", code=6)  # these threads reuse the earlier stacks
 
 
 def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):

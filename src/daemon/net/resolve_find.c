@@ -26,6 +26,9 @@ struct target {
 /* glibc waits 5 s before it asks the next server, which would fail a check. _res is per thread. */
 static void set_timeouts(void)
 {
+	/* A reused stack has the last thread's values. glibc would take those for the settings of
+	 * resolv.conf, and replace them when it reloads that file. */
+	_res.retrans = _res.retry = 0;
 	if (res_init() != 0)
 		return;
 	_res.retrans = TIMEOUT_S;
