@@ -26,11 +26,15 @@ struct batch {
 	unsigned count;
 };
 
+#define CONGESTION_US (10 * KITH_SECOND)
+
 /* A cached route to one host. */
 struct path {
 	struct kith_addr to;
 	uint8_t socket;
-	int error;	     /* see kith_udp_error() */
+	bool is_congested;
+	int error; /* see kith_udp_error() */
+	kith_us error_since;
 	unsigned generation; /* of the routes, when the socket was chosen; 0: never */
 };
 
@@ -123,7 +127,7 @@ int kith_udp_error(struct kith_udp *u, const struct kith_addr *to)
 {
 	const struct path *p = find_path(u, to);
 
-	return p != NULL ? p->error : 0;
+	return p != NULL && !p->is_congested ? p->error : 0;
 }
 
 static void note_result(struct kith_udp *u, const struct sockaddr_storage *addr, int error)
@@ -131,8 +135,13 @@ static void note_result(struct kith_udp *u, const struct sockaddr_storage *addr,
 	const struct kith_addr to = kith_sockaddr_read(addr);
 	struct path *p = find_path(u, &to);
 
-	if (p != NULL)
-		p->error = error;
+	if (p == NULL)
+		return;
+	if (error != p->error)
+		p->error_since = kith_clock_now();
+	/* A full queue gives this error now and then, and a full neighbour table every time. */
+	p->is_congested = error == ENOBUFS && kith_clock_now() - p->error_since < CONGESTION_US;
+	p->error = error;
 }
 
 static void flush(struct kith_udp *u, size_t socket)
