@@ -209,7 +209,8 @@ bool kith_families_restore(struct kith_directory *d, struct kith_bytes entry)
 	struct kith_mid mid;
 	uint16_t port;
 
-	if (entry.len < KITH_PATH_ENTRY_BYTES || memchr("\0\4\6", entry.p[OMITTED_AT], 3) == NULL)
+	if (entry.len < KITH_PATH_ENTRY_BYTES ||
+	    (entry.p[OMITTED_AT] != 0 && entry.p[OMITTED_AT] != 4 && entry.p[OMITTED_AT] != 6))
 		return false;
 	memcpy(&mid, entry.p, sizeof(mid));
 	port = kith_get_u16(entry.p + PORT_AT);
