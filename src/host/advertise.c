@@ -112,6 +112,8 @@ static void judge_seeds(struct kith_family_order *o, const struct kith_advertise
 		ipv4++;
 		failed += s.tried && (s.result == KITH_SEED_TIMEOUT || s.result == KITH_SEED_REFUSED);
 	}
+	if (o->of_seeds == 0 && in->seed_count > 0 && in->lacks_ipv4)
+		o->of_seeds = 6; /* a restarted node dials no seed that a member lists */
 	if (o->of_seeds == 0 && has_joined && failed == ipv4 && (failed > 0 || in->seed_count == 0))
 		o->of_seeds = 6;
 }
@@ -137,8 +139,6 @@ static bool is_ipv6_first(struct kith_family_order *o, const struct kith_adverti
 {
 	size_t ipv6 = 0;
 
-	if (in->lacks_ipv4)
-		return true;
 	for (size_t i = 0; i < in->seed_count; i++)
 		ipv6 += in->seeds[i].family == 6;
 	if (in->seed_count > 0 && (ipv6 == 0 || ipv6 == in->seed_count))
