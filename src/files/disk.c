@@ -6,10 +6,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -300,6 +302,33 @@ static int write_durably(int fd, const void *data, size_t len)
 	return error == 0 && fsync(fd) != 0 ? errno : error;
 }
 
+/* Btrfs accepts this attribute for an empty file, and most other file systems do not know it. */
+static void disable_copy_on_write(int fd)
+{
+	int attributes = 0;
+
+	if (ioctl(fd, FS_IOC_GETFLAGS, &attributes) != 0)
+		return;
+	attributes = (attributes & ~(FS_COMPR_FL | FS_NOCOMP_FL)) | FS_NOCOW_FL;
+	(void)ioctl(fd, FS_IOC_SETFLAGS, &attributes);
+}
+
+/* Btrfs keeps a short file in its metadata, which it always copies, so blank lines fill the block. */
+static int write_in_place(int fd, const void *data, size_t len)
+{
+	char block[4096];
+	int error, attributes = 0;
+
+	if (len < sizeof(block) && ioctl(fd, FS_IOC_GETFLAGS, &attributes) == 0 &&
+	    (attributes & FS_NOCOW_FL)) {
+		memset(block, '\n', sizeof(block));
+		data = memcpy(block, data, len);
+		len = sizeof(block);
+	}
+	error = write_all(fd, data, len);
+	return error == 0 && (ftruncate(fd, (off_t)len) != 0 || fsync(fd) != 0) ? errno : error;
+}
+
 int kith_file_sync_parent(const char *path)
 {
 	char dir[PATH_ROOM];
@@ -366,8 +395,12 @@ static int replace(const char *path, unsigned flags, const void *data, size_t le
 	if (fd < 0)
 		return errno;
 	error = error_of_chmod(fchmod(fd, flags & KITH_FILE_PUBLIC ? 0644 : SECRET_MODE));
-	if (error == 0)
+	if (error == 0 && (flags & KITH_FILE_IN_PLACE)) {
+		disable_copy_on_write(fd);
+		error = write_in_place(fd, data, len);
+	} else if (error == 0) {
 		error = write_durably(fd, data, len);
+	}
 	if (error == 0)
 		error = move_into_place(temporary, path, flags);
 	if (error != 0)
@@ -400,9 +433,7 @@ enum kith_file_result kith_file_overwrite(const char *path, const void *data, si
 
 	if (fd < 0)
 		return errno == ENOENT ? KITH_FILE_ABSENT : refused(r, path, "open it", errno);
-	error = write_all(fd, data, len);
-	if (error == 0 && (ftruncate(fd, (off_t)len) != 0 || fsync(fd) != 0))
-		error = errno;
+	error = write_in_place(fd, data, len);
 	close(fd);
 	return error == 0 ? commit(path, "written", r) : refused(r, path, "write it", error);
 }

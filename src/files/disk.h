@@ -29,7 +29,8 @@ enum kith_file_result {
 enum kith_file_flag {
 	KITH_FILE_SECRET = 1 << 0, /* reading: refused when other users may read or write it */
 	KITH_FILE_NEW = 1 << 1,    /* writing: KITH_FILE_EXISTS if it is there already */
-	KITH_FILE_PUBLIC = 1 << 2  /* writing: mode 0644 */
+	KITH_FILE_PUBLIC = 1 << 2, /* writing: mode 0644 */
+	KITH_FILE_IN_PLACE = 1 << 3 /* writing: prepares kith_file_overwrite(); both may add blank lines */
 };
 
 enum { KITH_FILE_SIZE_MAX = 64 * 1024 }; /* larger ones are not ours */
@@ -48,7 +49,8 @@ KITH_MUST_USE enum kith_file_result kith_file_write(const char *path, unsigned f
 						    const void *data, size_t len,
 						    struct kith_report *r);
 /* Writes durably into the blocks that the file has, which needs no free space unless the file system
- * copies on write. A failure or a power cut can tear the file, so the caller needs a second copy. */
+ * insists on copying them. A failure or a power cut can tear the file, so the caller needs a second
+ * copy. */
 KITH_MUST_USE enum kith_file_result kith_file_overwrite(const char *path, const void *data, size_t len,
 							struct kith_report *r);
 /* Removes the file durably. An absent file is a success. */

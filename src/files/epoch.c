@@ -137,7 +137,7 @@ static enum kith_file_result write_copy(const char *path, bool is_other_whole, c
 					size_t len, struct kith_report *r)
 {
 	struct kith_report why = {0};
-	enum kith_file_result result = kith_file_write(path, 0, text, len, &why);
+	enum kith_file_result result = kith_file_write(path, KITH_FILE_IN_PLACE, text, len, &why);
 
 	if (result == KITH_FILE_FULL && is_other_whole &&
 	    kith_file_overwrite(path, text, len, &why) == KITH_FILE_OK)
