@@ -16,11 +16,11 @@ import sys
 import tempfile
 import traceback
 
-from forward_lib import (AA, AAAA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, DATED, DO, Dated,
-                         Denier, FORMERR, GUARDED, Host, KITHD, LOSSY, Lossy, NEIGHBOUR, NOTIMP, NXDOMAIN,
-                         OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON, REFUSED, RELAY, SERVFAIL, SILENT,
-                         STRANGER, TC, TERSE, UNSHARE, UPSTREAM, Upstream, WEB, answer_to, flags_of, framed,
-                         opt, query, rcode, receive, skip_reason, with_flags)
+from forward_lib import (AA, AAAA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, CUT_OFF, DATED, DO,
+                         Dated, Denier, FORMERR, GUARDED, Host, KITHD, LOSSY, Lossy, NEIGHBOUR, NOTIMP,
+                         NXDOMAIN, OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON, REFUSED, RELAY, SERVFAIL,
+                         SILENT, STRANGER, TC, TERSE, UNSHARE, UPSTREAM, Upstream, WEB, answer_to,
+                         flags_of, framed, opt, query, rcode, receive, skip_reason, with_flags)
 from interop import BUILD, PATIENCE_S, until
 
 LOOKUP_C = """#include <netdb.h>
@@ -361,6 +361,26 @@ def a_server_without_the_internet_is_not_silent(h):
     assert OFFLINE not in h.log()
 
 
+def a_server_without_its_uplink_is_reported_beside_a_working_one(h):
+    server = Upstream(CUT_OFF, is_offline=True)
+    h.configure(CUT_OFF, UPSTREAM)
+    assert rcode(ask(query("public.org"))) == 0
+    until(lambda: h.problems() == ["dns_forward_silent"])
+    assert f"{CUT_OFF}:53 in dns.forward does not answer for outside names" in h.ask("/kith/v1/status")
+    with udp() as client:
+        client.settimeout(3)  # kithd waits longer for a working server
+        client.send(query("searched.corp"))
+        assert rcode(client.recv(512)) == NXDOMAIN
+        message = query("private.corp")
+        client.send(message)
+        until(lambda: h.upstream.saw(b"\7private\4corp"))
+        sent, port = next(entry for entry in server.seen if entry[0][2:] == message[2:])
+        server.udp.sendto(with_flags(sent, QR | RA), ("127.0.0.1", port))
+        assert rcode(client.recv(512)) == 0
+    server.is_offline = False
+    until(lambda: h.problems() == [])
+
+
 def a_server_may_have_an_ipv6_address(h):
     if not os.path.exists("/proc/net/if_inet6"):
         raise Missing("IPv6")
@@ -540,6 +560,7 @@ def main():
              an_error_without_a_question_reaches_the_client, a_host_name_resolves_through_a_dated_server,
              a_service_at_a_host_name_uses_the_servers, a_dead_server_is_reported_and_returns,
              a_server_without_the_internet_is_not_silent, a_server_may_have_an_ipv6_address,
+             a_server_without_its_uplink_is_reported_beside_a_working_one,
              a_loop_is_reported_and_cut, a_loop_for_one_domain_is_reported,
              glibc_resolves_both_kinds_of_name, musl_resolves_both_kinds_of_name,
              a_local_network_reads_no_secret_and_changes_nothing, unsafe_settings_are_refused,

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""dns_glibc.py [SEED|PATH...]: kithd must resolve as well and as fast as glibc, from the same servers.
+"""dns_glibc.py [SEED|PATH|OUTAGE...]: kithd must resolve as well and as fast as glibc alone.
 
 A seed draws faulty servers. A path is a row of PATHS, over which many clients ask for one name.
+An outage is a row of OUTAGES, in which all servers but the last have lost their uplink.
 Each runs in namespaces of its own, and all run at once, because they mostly wait.
 """
 
@@ -10,6 +11,7 @@ import asyncio
 import concurrent.futures
 import functools
 import json
+import os
 import pathlib
 import platform
 import random
@@ -21,7 +23,8 @@ import tempfile
 import threading
 import time
 
-from forward_lib import NXDOMAIN, REFUSED, SERVFAIL, UNSHARE, Host, Upstream, answer_to, skip_reason
+from forward_lib import (NXDOMAIN, QR, RA, REFUSED, SERVFAIL, UNSHARE, Host, Upstream, answer_to,
+                         skip_reason, with_flags)
 
 DOMAINS = 40
 NOTIMP = 4
@@ -32,7 +35,11 @@ SERVER_FAULTS = [None, "dead", REFUSED, "slow", "closed"]
 PATHS = {"loss": {"loss": .2}, "few-dead-flows": {"dead_every": 20}, "many-dead-flows": {"dead_every": 2},
          "slow": {"delay_s": 2.2}, "slow-dead-flows": {"delay_s": 1.3, "dead_every": 2},
          "dead": {"loss": 1}}
+# A timeout of a second needs an idle machine, so contrib/check.d/resolving.sh runs those rows.
+OUTAGES = {f"{count}-cut-off-timeout-{timeout_s}": (count, timeout_s)
+           for count, timeout_s in [(1, 1), (1, 2), (1, 5), (2, 1)]}
 CROWD, CROWD_S = 100, 4
+LEAD_S = 1.6  # after this time, kithd accepts a later server's address
 SLACK_S = .5  # for a busy machine; a lost packet costs glibc five seconds
 
 
@@ -168,9 +175,27 @@ def compare_servers(seed, home):
     *_, glibc_s = summarise(f"seed {seed}, {faults}, glibc", [want for _, want, _ in resolved], 1)
     *_, kithd_s = summarise(f"seed {seed}, {faults}, kithd", [have for _, _, have in resolved], 1)
     wrong = [(item, want, have, [server.plan[item[0][2:5].encode()] for server in servers])
-             for item, want, have in resolved if want[0] != have[0]]
+             for item, want, have in resolved
+             if want[0] != have[0] and not (have[0] and max(want[1], have[1]) >= LEAD_S)]
     assert not wrong, wrong
     assert kithd_s <= glibc_s + SLACK_S
+
+
+def compare_outage(name, home):
+    def answer_publicly(message):
+        is_private = b"\7example\0" in message
+        return with_flags(message, QR | RA | NXDOMAIN) if is_private else answer_to(message)
+
+    count, timeout_s = OUTAGES[name]
+    addresses = [f"127.0.1.{i + 1}" for i in range(count + 1)]
+    for address in addresses[:-1]:
+        Upstream(address, is_offline=True)
+    Upstream(addresses[-1], answer=answer_publicly)
+    schedule = [(f"host{i}.{'org' if i % 4 else 'example'}.", i / 10) for i in range(100)]
+    os.environ["RES_OPTIONS"] = f"timeout:{timeout_s}"
+    direct = "".join(f"nameserver {address}\n" for address in addresses)
+    expected, got = look_up_both_ways(home, direct, addresses, schedule)
+    assert summarise(f"{name}, kithd", got, 1)[0] == summarise(f"{name}, glibc", expected, 1)[0] == 0
 
 
 def main():
@@ -181,6 +206,8 @@ def main():
         with tempfile.TemporaryDirectory() as home:
             if sys.argv[2] in PATHS:
                 compare_path(sys.argv[2], pathlib.Path(home))
+            elif sys.argv[2] in OUTAGES:
+                compare_outage(sys.argv[2], pathlib.Path(home))
             else:
                 compare_servers(int(sys.argv[2]), pathlib.Path(home))
     elif platform.libc_ver()[0] != "glibc":
@@ -188,11 +215,13 @@ def main():
     elif reason := skip_reason():
         print(f"1..0 # SKIP {reason}")
     else:
-        cases = sys.argv[1:] or [*map(str, range(len(SERVER_FAULTS))), *PATHS]
+        cases = sys.argv[1:] or [*map(str, range(len(SERVER_FAULTS))), *PATHS, "1-cut-off-timeout-2"]
         runs = [subprocess.Popen([*UNSHARE, sys.executable, __file__, "--inside", case]) for case in cases]
-        for number, (case, code) in enumerate(zip(cases, [run.wait() for run in runs]), 1):
+        codes = [run.wait() for run in runs]
+        for number, (case, code) in enumerate(zip(cases, codes), 1):
             print(f"{'not ok' if code else 'ok'} {number} - case {case}: kithd does as well as glibc")
         print(f"1..{len(cases)}")
+        sys.exit(any(codes))
 
 
 if __name__ == "__main__":

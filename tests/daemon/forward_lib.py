@@ -15,7 +15,7 @@ from interop import BUILD, Daemon
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
 KITHD, CONTAINER, NEIGHBOUR, STRANGER = "169.254.1.1", "10.88.0.2", "10.88.0.3", "10.89.0.2"
 UPSTREAM, SILENT, CLOSED, RELAY, OFFLINE, PUBLIC, BROKEN = (f"127.0.0.{i}" for i in range(2, 9))
-LOSSY, GUARDED, TERSE, DATED = (f"127.0.0.{i}" for i in range(9, 13))
+LOSSY, GUARDED, TERSE, DATED, CUT_OFF = (f"127.0.0.{i}" for i in range(9, 14))
 A, PTR, TXT, AAAA, AXFR = 1, 12, 16, 28, 252
 QR, AA, TC, RD, RA, AD, CD, DO = 0x8000, 0x400, 0x200, 0x100, 0x80, 0x20, 0x10, 0x8000
 FORMERR, SERVFAIL, NXDOMAIN, NOTIMP, REFUSED = range(1, 6)

@@ -71,9 +71,8 @@ void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith
 
 	for (const struct kith_dns_upstream *u = f->servers.all;
 	     u < f->servers.all + f->servers.count; u++) {
-		if (u->health < KITH_DNS_LOOPING)
-			has_usable = true;
-		else if (worst == NULL || u->health < worst->health)
+		has_usable |= u->health == KITH_DNS_HEALTHY || u->health == KITH_DNS_CUT_OFF;
+		if (u->health != KITH_DNS_HEALTHY && (worst == NULL || u->health < worst->health))
 			worst = u;
 	}
 	if (worst == NULL)

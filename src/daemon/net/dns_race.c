@@ -5,8 +5,9 @@
 static const double tick_s = .2;
 
 enum {
-	NEXT_SERVER_TICKS = 5,
-	PATIENCE_TICKS = 24,	       /* glibc and musl wait five seconds */
+	NEXT_SERVER_TICKS = 4,
+	SHORT_PATIENCE_TICKS = 8, /* over one repeat, and under glibc's two tries of a second */
+	PATIENCE_TICKS = 24,	  /* glibc and musl wait five seconds */
 	END_TICKS = 2 * PATIENCE_TICKS /* glibc asks twice */
 };
 
@@ -32,6 +33,19 @@ static void share(const struct kith_dns_attempt *a)
 {
 	if (a->is_open && !is_silent(a))
 		kith_dns_exchange_share(a->exchange, a->race->queries);
+}
+
+/* Returns the ticks for which an open attempt holds back a later server's result. For
+ * KITH_DNS_FAILURE, which is no result, it holds back the query to the next server. */
+static unsigned lead_ticks(const struct kith_dns_attempt *a, enum kith_dns_result later)
+{
+	const struct kith_dns_upstream *u = server_of(a);
+
+	if (is_silent(a)) /* the server may just have returned */
+		return later == KITH_DNS_DENIAL ? 1 : 0;
+	if (u != NULL && u->health == KITH_DNS_CUT_OFF)
+		return later == KITH_DNS_DENIAL ? SHORT_PATIENCE_TICKS : 1;
+	return later == KITH_DNS_FAILURE ? NEXT_SERVER_TICKS : PATIENCE_TICKS;
 }
 
 static void on_done(void *ctx, uint8_t *answer, size_t len);
@@ -63,18 +77,18 @@ static void ask_due_servers(struct kith_dns_race *r)
 			share(a);
 		}
 		if (a->result != KITH_DNS_FAILURE ||
-		    (a->is_open && a->ticks < NEXT_SERVER_TICKS && !is_silent(a)))
+		    (a->is_open && a->ticks < lead_ticks(a, KITH_DNS_FAILURE)))
 			return;
 	}
 }
 
-/* A silent server may just have returned, so it gets one tick to contradict a denial. */
 static bool must_hold(const struct kith_dns_race *r, const struct kith_dns_attempt *answered)
 {
+	const bool is_denial = answered->result == KITH_DNS_DENIAL;
+
 	for (const struct kith_dns_attempt *a = r->attempts; a < answered; a++)
-		if (a->is_open &&
-		    (!is_silent(a) || (a->ticks == 0 && answered->result == KITH_DNS_DENIAL)))
-			return r->ticks < PATIENCE_TICKS;
+		if (a->is_open && r->ticks < lead_ticks(a, answered->result))
+			return is_denial || r->ticks < SHORT_PATIENCE_TICKS;
 	return false;
 }
 
@@ -104,6 +118,9 @@ static bool advance(struct kith_dns_race *r)
 	a = winner(r);
 	if (a == NULL)
 		return true;
+	for (const struct kith_dns_attempt *late = r->attempts; late < a; late++)
+		if (late->is_open && a->result != KITH_DNS_FAILURE && server_of(late) != NULL)
+			kith_dns_upstream_overtaken(server_of(late));
 	r->on_result(r, a->answer, a->len, true);
 	return false;
 }

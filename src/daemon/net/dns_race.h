@@ -2,8 +2,8 @@
 /*
  * daemon/net/dns_race.h: gets the answer to one query from the servers of dns.forward.
  *
- * The next server is asked when the previous one fails or takes a second. Its answer is held while
- * an earlier server may still answer, because only that server may know a private name.
+ * The next server is asked when the previous one fails or is slow. Its answer is held for a while,
+ * because only an earlier server may know a private name. Forwarding in kith-dns(7) has the times.
  */
 #ifndef KITH_DAEMON_DNS_RACE_H
 #define KITH_DAEMON_DNS_RACE_H

@@ -18,6 +18,7 @@ static const char *const symptoms[] = {
 	[KITH_DNS_LOOPING] = "sends queries back to kithd",
 	[KITH_DNS_REFUSING] = "refuses this host's queries",
 	[KITH_DNS_SILENT] = "does not answer",
+	[KITH_DNS_CUT_OFF] = "does not answer for outside names",
 };
 
 static void set_health(struct kith_dns_upstream *u, enum kith_dns_health health)
@@ -74,8 +75,10 @@ static void on_probed(void *ctx, uint8_t *answer, size_t len)
 
 	(void)len;
 	u->has_answered |= answer != NULL;
+	u->is_overtaken &= answer == NULL;
 	if (!u->has_returned && u->has_answered && u->health != KITH_DNS_REFUSING)
-		set_health(u, KITH_DNS_HEALTHY);
+		set_health(u, u->is_overtaken ? KITH_DNS_CUT_OFF : KITH_DNS_HEALTHY);
+	u->is_overtaken = u->health == KITH_DNS_CUT_OFF;
 	kith_dns_exchange_free(&u->probe);
 }
 
@@ -177,6 +180,17 @@ void kith_dns_upstream_suspect(struct kith_dns_upstream *u, struct kith_bytes qu
 		return;
 	u->next_probe_at = kith_clock_now() + KITH_SECOND;
 	probe(u, &name);
+}
+
+void kith_dns_upstream_overtaken(struct kith_dns_upstream *u)
+{
+	if (u->health != KITH_DNS_HEALTHY || u->is_overtaken ||
+	    kith_clock_now() < u->next_uplink_test_at)
+		return;
+	u->next_uplink_test_at = kith_clock_now() + KITH_SECOND;
+	u->is_overtaken = true;
+	kith_dns_exchange_free(&u->probe); /* one dead domain would explain its failure */
+	probe(u, &(struct kith_dns_name){.len = 0});
 }
 
 bool kith_dns_upstream_catch(struct kith_dns_upstream *u, struct kith_bytes query)

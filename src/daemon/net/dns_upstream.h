@@ -27,7 +27,8 @@ enum kith_dns_health {
 	KITH_DNS_HEALTHY,
 	KITH_DNS_LOOPING,
 	KITH_DNS_REFUSING, /* refused a client's query, and then the control query */
-	KITH_DNS_SILENT	   /* answered nothing while a ping was under way */
+	KITH_DNS_SILENT,   /* answered nothing while a ping was under way */
+	KITH_DNS_CUT_OFF   /* answers pings, but was overtaken and has missed every probe since */
 };
 
 struct kith_dns_upstream {
@@ -40,7 +41,9 @@ struct kith_dns_upstream {
 	struct kith_dns_name suspect; /* the last probe was below this name; len 0: below none */
 	bool has_returned;	      /* the last probe */
 	bool has_answered;	      /* any query since the last ping began */
-	kith_us next_probe_at;	      /* limits the probes for failed queries */
+	bool is_overtaken;	      /* the last probe tests the uplink */
+	kith_us next_uplink_test_at;
+	kith_us next_probe_at; /* limits the probes for failed queries */
 	ev_timer retry;
 
 	struct kith_dns_exchange *control; /* owned, or NULL */
@@ -60,6 +63,8 @@ void kith_dns_upstream_answered(struct kith_dns_upstream *u, struct kith_bytes q
 bool kith_dns_upstream_loops(const struct kith_dns_upstream *u, struct kith_bytes query);
 /* Tests whether the server is dead or sends this query back. */
 void kith_dns_upstream_suspect(struct kith_dns_upstream *u, struct kith_bytes query);
+/* Tests the server's uplink, after a later server has answered a query in its place. */
+void kith_dns_upstream_overtaken(struct kith_dns_upstream *u);
 /* Returns true, and marks the server as looping, if a client's query is one of its probes. */
 bool kith_dns_upstream_catch(struct kith_dns_upstream *u, struct kith_bytes query);
 
