@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include <string.h>
 
-static const char hex_digits[16] = "0123456789abcdef";
+static const char hex_digits[] = "0123456789abcdef";
 
 void kith_text_init(struct kith_text *t, char *buf, size_t size)
 {
