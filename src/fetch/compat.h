@@ -4,6 +4,7 @@
 #define KITH_FETCH_COMPAT_H
 
 #include <curl/curl.h>
+#include <limits.h>
 #include <stdbool.h>
 
 #if !CURL_AT_LEAST_VERSION(7, 78, 0)
@@ -39,6 +40,16 @@ static inline bool kith_curl_never_await_lookup(CURL *easy)
 	(void)easy;
 	return true;
 #endif
+}
+
+/* From 8.20 on, lookups queue for 20 threads, so names without an answer would fail other checks.
+ * The option is given by number, because the library can be newer than its headers were. Older
+ * versions reject it, and start a thread for each lookup anyway. */
+static inline void kith_curl_never_queue_lookups(CURLM *multi)
+{
+	const int resolve_threads_max = CURLOPTTYPE_LONG + 20;
+
+	(void)curl_multi_setopt(multi, (CURLMoption)resolve_threads_max, (long)INT_MAX);
 }
 
 #endif

@@ -138,6 +138,7 @@ int main(void)
 		fputs("kith-check: cannot initialise libcurl\n", stderr);
 		return EXIT_FAILURE;
 	}
+	kith_curl_never_queue_lookups(multi);
 	while (turn())
 		continue;
 	/* The transfers stay allocated, because removing one can wait for its lookup. */

@@ -353,6 +353,39 @@ def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
     w.kith("deregister", "outer")
 
 
+def a_slow_answer_counts_after_fast_ones(w):
+    """Some resolver libraries shorten their timeout to fit the earlier answers."""
+    def serve():
+        while True:
+            query, client = server.recvfrom(512)
+            upstream.sendto(query, ("127.0.0.1", 53))
+            threading.Timer(1.2 * (b"slow" in query), server.sendto, [upstream.recv(512), client]).start()
+
+    server, upstream = (socket.socket(type=socket.SOCK_DGRAM) for _ in range(2))
+    server.bind(("127.0.0.10", 53))
+    server.settimeout(None)
+    threading.Thread(target=serve, daemon=True).start()
+    w.restart(("hosts: files dns", "127.0.0.10"))
+    for name in "t1", "t2", "t3", "slow":
+        w.register(f"at-{name}", f"{name}.test")
+        until(lambda: has_address(send_query(w.kithd.connect("dns"), f"at-{name}")))
+
+
+def hung_lookups_fail_no_other_http_check(w):
+    os.mkfifo(w.home / "fifo")  # glibc opens this file for a name without a dot
+    w.use(PLAIN)
+    ours, its = socket.socketpair(type=socket.SOCK_SEQPACKET)
+    with ours, its, http.server.HTTPServer(("10.9.0.1", 8082), Healthy) as server:
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        subprocess.Popen(f"{BUILD}/kith-check", stdin=its,
+                         env={**os.environ, "HOSTALIASES": str(w.home / "fifo")})
+        for token in range(1, 51):
+            ours.send(f"{token} 600000 0 GET http://hung{token}/\n".encode())
+        ours.send(b"0 10000 0 GET http://self.test:8082/\n")
+        answer = ours.recv(5000)
+        assert answer.startswith(b"0 204 "), answer
+
+
 def hung_lookups_delay_no_other_name_and_no_stop(w):
     os.mkfifo(w.home / "aliases")  # glibc opens this file for a name without a dot
     w.kith("deregister", "bytcp")
@@ -410,6 +443,7 @@ def main():
              a_link_local_name_server_answers, long_answers_are_sampled, localhost_needs_no_hosts_file,
              a_silent_first_name_server_fails_no_check, dead_names_end_before_a_join_does,
              *[seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd] * HAS_NSS,
+             a_slow_answer_counts_after_fast_ones, *[hung_lookups_fail_no_other_http_check] * IS_GLIBC,
              *[hung_lookups_delay_no_other_name_and_no_stop] * IS_GLIBC])
     elif re.search(b"no (DNS|HTTP)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
         print("1..0 # SKIP by design: kithd is built without DNS or HTTP")
