@@ -3,6 +3,7 @@
 
 It appends the ID of a request for /ID/MS to LOG, and answers with STATUS and NAME after MS milliseconds.
 It handles no signal, so a stop that comes too early loses requests.
+It answers 421 on a reused connection, because a power cut would have lost that request.
 """
 
 import contextlib
@@ -24,6 +25,7 @@ def serve(connection, log, name, status):
                 log.write(number + b"\n")
                 time.sleep(int(work_ms) / 1000)
             connection.sendall(f"HTTP/1.1 {status} -\r\nContent-Length: {len(name)}\r\n\r\n{name}".encode())
+            status = 421
 
 
 def main(path, name, status, start_s, port=8080):
