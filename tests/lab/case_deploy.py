@@ -7,4 +7,5 @@ from deploy.runner import Plan, run
 
 run([Plan("drain", "restart", ["deployment"]), Plan("run", "restart", ["deployment"]),
      Plan("drain", "steady", ["broken"]), Plan("run", "steady", ["crash", "power"]),
-     Plan("router", "restart", ["deployment"])], [HAProxy, Nginx, Router])
+     Plan("run", "steady", ["broken"]), Plan("router", "restart", ["deployment"])],
+    [HAProxy, Nginx, Router])

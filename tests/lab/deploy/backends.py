@@ -28,6 +28,7 @@ def with_tags(command):
 class Backend(Machine):
     title = ""  # of its section in the manual
     upgrade_within_s = 9  # after the script has reached the host
+    symptom = "HTTP/1.1 500"  # in the script's report of the broken release
     unit = None  # the main process of the unit web
 
     def __init__(self, host, front):
@@ -106,6 +107,7 @@ class Router(Backend):
 
     That webd runs on the proxies' host, because a drain of this host must not remove it."""
     title = "With kith run"  # only the script
+    symptom = ""  # it has no check
     upstream = None
 
     def command(self):

@@ -151,6 +151,8 @@ async def broken(site):
     before = [backend.release() for backend in site.backends]
     status, releases = await site.deploy("broken")
     assert status != 0 and releases == ["broken", *before[1:]], f"the script ended with {status, releases}"
+    output, first = (site.front.root / "deploy.log").read_text(), site.backends[0]
+    assert f"stopped at {first.name}" in output and first.symptom in output, output
 
 
 async def rollback(site):

@@ -16,7 +16,14 @@ from lab import BOUND_S, BUILD, KITH, KITHD
 NEW = {"kith": KITH, "kithd": KITHD}
 OLD = {"kith": os.environ.get("OLD_KITH"), "kithd": os.environ.get("OLD_KITHD")}
 ROUTER = os.path.abspath(f"{BUILD}/tests/api/router")
-SSH = '#!/bin/sh\necho "${1#*@}" >>visited\nexec "../${1#*@}.root/enter" sh -c "$2"\n'
+# As in kith-operations(7), only ops may log in, and the steps need sudo.
+SSH = """#!/bin/sh
+case $1:$2 in ops@*:sudo) ;; *) echo "$1 $2: Permission denied" >&2; exit 255 ;; esac
+host=${1#*@}
+shift 2
+echo "$host" >>visited
+exec "../$host.root/enter" sh -c "$*"
+"""
 
 
 async def until(condition, what, within_s=BOUND_S):
