@@ -171,4 +171,32 @@ def history():
     check("dropped churn is reported", "max-kib" in first.kith("history", "--since", "1d").stderr)
 
 
-run(each_absence, reinstalled, readers, history)
+def ending_ticket():
+    clock = Clock("all")
+    first, late = found(clock, "first"), Host("late", clock)
+    ticket = first.kith("ticket", "--ttl", "90d").stdout
+
+    def is_near(kind):
+        return f'kith_expiry_near{{kind="{kind}"}} 1' in read(first, "/metrics")
+
+    clock.set(75)
+    first.start(options=QUICK)
+    brief, weekly = Host("brief", clock), Host("weekly", clock)
+    brief.install(first.kith("admit", "brief", "--days", "2").stdout)
+    weekly.install(first.kith("ticket", "--name", "weekly").stdout, "-n", "weekly")
+    late.install(ticket, "-n", "late")
+    for host in brief, weekly, late:
+        host.start(first, options=QUICK)
+        until(lambda: first.sees(host))
+    check("fresh short credentials are not near their end",
+          not is_near("certificate") and not is_near("ticket"))
+    clock.set(76.75)
+    check("a certificate is near its end in its last quarter", is_near("certificate"))
+    check("and a 90-day ticket two weeks before, although another ticket ends earlier", is_near("ticket"))
+    check("the status names that ticket", "ticket" in first.problems()["authority_expires"]["message"])
+    clock.set(83.5)
+    check("a host that joined late is degraded for its ticket's last week",
+          not late.problems()["certificate_expires"]["note"], late.problems())
+
+
+run(each_absence, reinstalled, readers, history, ending_ticket)

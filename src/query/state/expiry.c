@@ -2,6 +2,7 @@
 #include "query/state/expiry.h"
 
 #include "base/bytes.h"
+#include "base/cur.h"
 #include "base/glob.h"
 #include "base/lifetime.h"
 #include "base/mem.h"
@@ -11,7 +12,40 @@
 
 #include <string.h>
 
-enum { HOUR_S = 3600, DAY_S = 86400, RENEWERS_MAX = 128 };
+enum { HOUR_S = 3600, DAY_S = 86400, RENEWERS_MAX = 128, NEAR_DAYS = 14 };
+enum { DELEGATION_DATE_AT = 24 }; /* the record's seq is the time of signing */
+
+/* --- when to warn ---------------------------------------------------------------------------- */
+
+static bool is_ending(uint64_t signed_ms, uint32_t until, int64_t now_s)
+{
+	return until - now_s < kith_lifetime_s(signed_ms, until, now_s) / KITH_LIFETIME_LAST_PART;
+}
+
+static bool is_authority_ending(const struct kith_authority *a, int64_t now_s)
+{
+	return a->vouching.len < DELEGATION_DATE_AT + sizeof(uint32_t) ||
+	       is_ending(kith_get_u32(a->vouching.p + DELEGATION_DATE_AT) * UINT64_C(1000),
+			 a->scope.until, now_s);
+}
+
+bool kith_expiry_is_within(const struct kith_node *node, const struct kith_member *m, int64_t now_s,
+			   int64_t days)
+{
+	const uint32_t until = m->certificate_not_after;
+	struct kith_certificate c;
+	struct kith_authority a;
+
+	if (until - now_s >= days * DAY_S)
+		return false;
+	if (kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0 ||
+	    is_ending(c.serial, until, now_s))
+		return true;
+	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);)
+		if (memcmp(a.id, m->issuer, sizeof(a.id)) == 0 && a.scope.until == until)
+			return is_authority_ending(&a, now_s) && !kith_member_is_of_pool(node, m);
+	return false;
+}
 
 /* --- the next expiries ----------------------------------------------------------------------- */
 
@@ -39,14 +73,16 @@ static void lower(struct kith_expiry *next, uint32_t unix_s, const char *name)
 	kith_text_str(&t, name);
 }
 
-static void note_authority(struct kith_expiries *x, const struct kith_authority *a)
+static void note_authority(struct kith_expiries *x, const struct kith_authority *a, int64_t now_s)
 {
-	const bool is_ticket = a->scope.flags == KITH_VOUCH_TICKET;
+	const enum kith_expiry_kind kind =
+		a->scope.flags == KITH_VOUCH_TICKET ? KITH_EXPIRY_TICKET : KITH_EXPIRY_DELEGATION;
 	char id[2 * sizeof(a->id) + 1];
 
 	kith_hex_write(a->id, sizeof(a->id), id);
-	lower(&x->next[is_ticket ? KITH_EXPIRY_TICKET : KITH_EXPIRY_DELEGATION], a->scope.until,
-	      id);
+	lower(&x->next[kind], a->scope.until, id);
+	if (a->scope.until - now_s < NEAR_DAYS * DAY_S && is_authority_ending(a, now_s))
+		lower(&x->near[kind], a->scope.until, id);
 }
 
 static bool is_outlasted(const struct renewers *r, const struct kith_authority *a)
@@ -87,11 +123,11 @@ static void read_authorities(const struct kith_node *node, int64_t now_s, struct
 		if (a.scope.flags == 0 && r->count < RENEWERS_MAX)
 			r->all[r->count++] = a;
 		if (a.members > 0 || (a.scope.until > now_s && is_last_ticket(node, &a)))
-			note_authority(x, &a);
+			note_authority(x, &a, now_s);
 	}
 	for (uint32_t i = 0; i < r->count; i++)
 		if (!is_outlasted(r, &r->all[i]))
-			note_authority(x, &r->all[i]);
+			note_authority(x, &r->all[i], now_s);
 }
 
 static bool may_extend(const struct kith_vouching *scope, const struct kith_certificate *c)
@@ -136,8 +172,11 @@ static void note_renewal(const struct kith_node *node, const struct renewers *r,
 
 	/* A ticket's hosts expire with it, and are reported as that ticket. A pool's hosts
 	 * begin with a short certificate, and are reported only when their renewal is late. */
-	if (!is_of_ticket && !is_of_pool)
+	if (!is_of_ticket && !is_of_pool) {
 		lower(&x->next[KITH_EXPIRY_CERTIFICATE], m->certificate_not_after, m->name);
+		if (kith_expiry_is_within(node, m, now_s, NEAR_DAYS))
+			lower(&x->near[KITH_EXPIRY_CERTIFICATE], m->certificate_not_after, m->name);
+	}
 	if (!is_of_ticket && kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0) {
 		const int64_t life_s = kith_lifetime_s(c.serial, c.not_after, now_s);
 

@@ -27,6 +27,8 @@ struct kith_expiry {
 
 struct kith_expiries {
 	struct kith_expiry next[KITH_EXPIRY_KINDS];
+	/* The next of those with less than two weeks and a quarter of their lifetime left. */
+	struct kith_expiry near[KITH_EXPIRY_KINDS];
 	uint32_t overdue; /* live members */
 	struct kith_expiry first_overdue;
 	bool is_renewal_late; /* one of them is in its last quarter, and not merely unconfirmed */
@@ -45,6 +47,10 @@ struct kith_expired_member {
 
 const char *kith_expiry_kind_name(enum kith_expiry_kind kind);
 void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct kith_expiries *x);
+/* Returns whether the certificate has less than these days and a quarter of its lifetime left.
+ * If it ends with its signer, as with a ticket, the signer's lifetime counts. */
+bool kith_expiry_is_within(const struct kith_node *node, const struct kith_member *m, int64_t now_s,
+			   int64_t days);
 /* Returns whether peers refuse a certificate with this expiry. */
 bool kith_expiry_is_refused(const struct kith_app *s, uint32_t not_after);
 void kith_expiry_tick(struct kith_app *s);

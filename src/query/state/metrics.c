@@ -50,6 +50,7 @@
 	X(members_absent, "failed members by the reason of their absence; failed and overdue are faults") \
 	X(services, "services of the whole cluster by state, as seen from here") \
 	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
+	X(expiry_near, "1 if an expiry of this kind is near enough to need action") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
 	X(service_up, "1 if the local service is usable, 0 if it is drained, critical or ejected")
 
@@ -477,6 +478,13 @@ static void next_expiry_timestamp_seconds(struct scrape *m, const char *name)
 			sample(m, name, &(struct label){"kind", {(const uint8_t *)word, strlen(word)}}, 1,
 			       m->state.expiries.next[kind].unix_s);
 	}
+}
+
+static void expiry_near(struct scrape *m, const char *name)
+{
+	for (enum kith_expiry_kind kind = 0; kind < KITH_EXPIRY_KINDS; kind++)
+		sample(m, name, &(struct label){"kind", kith_bytes_of(kith_expiry_kind_name(kind))}, 1,
+		       m->state.expiries.near[kind].unix_s != 0);
 }
 
 static void breakers_open(struct scrape *m, const char *name)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/problems.h"
 #include "base/addr.h"
-#include "base/lifetime.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "query/codec/apart.h"
@@ -29,17 +28,9 @@ int64_t kith_certificate_left_s(const struct kith_condition *s)
 	return left_s(s, &s->self);
 }
 
-/* Of one that is made for a week, as by a ticket, the end is no problem while most of that is left. */
 static bool ends_within(const struct kith_condition *s, const struct kith_member *m, int64_t days)
 {
-	const int64_t left = left_s(s, m);
-	struct kith_certificate c;
-
-	if (left < 0 || left >= days * DAY_S ||
-	    kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0)
-		return left < days * DAY_S;
-	return left < kith_lifetime_s(c.serial, c.not_after, s->app->t.unix_ms / 1000) /
-			      KITH_LIFETIME_LAST_PART;
+	return kith_expiry_is_within(s->app->host.node, m, s->app->t.unix_ms / 1000, days);
 }
 
 static void count_member(struct kith_condition *s, const struct kith_member *m)

@@ -25,7 +25,16 @@ static void overdue_renewals(struct kith_condition *s)
 			     s->expiries.overdue, first->name);
 }
 
-/* A ticket's end shows in the certificates of its hosts. */
+static void ending_ticket(struct kith_condition *s)
+{
+	const struct kith_expiry *near = &s->expiries.near[KITH_EXPIRY_TICKET];
+	const char *hint = "issue a new ticket for its hosts and images; see kith authority list";
+
+	if (near->unix_s != 0)
+		kith_problem(s, KITH_PROBLEM(AUTHORITY_EXPIRES, .hint = hint),
+			     "the ticket %s ends soon", near->name);
+}
+
 static void ending_authorities(struct kith_condition *s)
 {
 	const struct kith_expiry *next = &s->expiries.next[KITH_EXPIRY_DELEGATION];
@@ -63,5 +72,6 @@ void kith_problems_of_renewal(struct kith_condition *s)
 	retired_signer(s);
 	overdue_renewals(s);
 	uncovered_members(s);
+	ending_ticket(s);
 	ending_authorities(s);
 }
