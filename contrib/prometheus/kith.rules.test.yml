@@ -130,7 +130,7 @@ tests:
     alert_rule_test:
       - {alertname: KithViewsDiffer, eval_time: 10m}
       - alertname: KithViewsDiffer
-        eval_time: 12m
+        eval_time: 14m
         exp_alerts:
           - exp_labels: {cluster: prod}
             exp_annotations: {summary: "the hosts of prod disagree about members or services"}
@@ -324,3 +324,149 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, code: disk_failing}
             exp_annotations: {summary: "1 hosts of prod report disk_failing: kith status --all names them"}
+  # The cluster keeps growing, and b is always scraped one change later than a.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_view_digest{instance="a"}', values: '0+2x60'}
+      - {series: 'kith_view_digest{instance="b"}', values: '1+2x60'}
+      - {series: 'kith_services{instance="a",state="passing"}', values: '0+2x60'}
+      - {series: 'kith_services{instance="b",state="passing"}', values: '1+2x60'}
+    alert_rule_test:
+      - {alertname: KithViewsDiffer, eval_time: 11m}
+      - {alertname: KithViewsDiffer, eval_time: 30m}
+  # One host misses all changes.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_view_digest{instance="a"}', values: '0+2x60'}
+      - {series: 'kith_view_digest{instance="b"}', values: '0x60'}
+    alert_rule_test:
+      - alertname: KithViewsDiffer
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "the hosts of prod disagree about members or services"}
+  # Both hosts keep changing, and one lacks an instance.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_view_digest{instance="a"}', values: '0+2x60'}
+      - {series: 'kith_view_digest{instance="b"}', values: '1+2x60'}
+      - {series: 'kith_services{instance="a",state="passing"}', values: '5x60'}
+      - {series: 'kith_services{instance="b",state="passing"}', values: '4x60'}
+    alert_rule_test:
+      - alertname: KithViewsDiffer
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "the hosts of prod disagree about members or services"}
+  # Occasional changes do not hide a lasting difference.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_view_digest{instance="a"}', values: '1x5 3x5 5x5'}
+      - {series: 'kith_view_digest{instance="b"}', values: '2x5 4x5 6x5'}
+    alert_rule_test:
+      - alertname: KithViewsDiffer
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "the hosts of prod disagree about members or services"}
+  # A long ticket has ten days left. A short certificate and a short delegation are still fresh.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_next_expiry_timestamp_seconds{instance="a",kind="ticket"}', values: '864000x60'}
+      - series: 'kith_next_expiry_timestamp_seconds{instance="a",kind="certificate"}'
+        values: '864000x60'
+      - series: 'kith_next_expiry_timestamp_seconds{instance="a",kind="delegation"}'
+        values: '864000x60'
+      - {series: 'kith_expiry_near{instance="a",kind="ticket"}', values: '1x60'}
+      - {series: 'kith_expiry_near{instance="a",kind="certificate"}', values: '0x60'}
+      - {series: 'kith_expiry_near{instance="a",kind="delegation"}', values: '0x60'}
+      - {series: 'kith_certificate_expiry_timestamp_seconds{instance="a"}', values: '864000x60'}
+    alert_rule_test:
+      - {alertname: KithCertificateEnds, eval_time: 5m}
+      - alertname: KithExpiryNear
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {cluster: prod, kind: ticket}
+            exp_annotations: {summary: "a ticket in prod expires in 9d 23h 55m 0s: kith status names it"}
+  # An older kithd reports the end of its ticket only in its status.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - series: 'kith_problems{instance="a",code="certificate_expires",severity="fault"}'
+        values: '1x60'
+    alert_rule_test:
+      - alertname: KithProblem
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {cluster: prod, code: certificate_expires}
+            exp_annotations: {summary: "1 hosts of prod report certificate_expires: kith status --all names them"}
+  # The last instance of web exits, db moves to another host, and a short job ends.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x130'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x130'}
+      - {series: 'kith_service_up{instance="a",service="web"}', values: '1x9 stale _x109 1x9'}
+      - {series: 'kith_service_up{instance="a",service="db"}', values: '1x9 stale'}
+      - {series: 'kith_service_up{instance="b",service="db"}', values: '_x12 1x130'}
+      - {series: 'kith_service_up{instance="a",service="job"}', values: '1 1 stale'}
+    alert_rule_test:
+      - {alertname: KithServiceDown, eval_time: 14m}
+      - alertname: KithServiceDown
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: web}
+            exp_annotations: {summary: "no instance of web in prod is usable"}
+      - alertname: KithServiceDown
+        eval_time: 110m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: web}
+            exp_annotations: {summary: "no instance of web in prod is usable"}
+      - {alertname: KithServiceDown, eval_time: 125m}
+  # Host a gets one burst, b meets new hosts with the former key, and c a stranger.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_drops_total{instance="a",reason="unknown_key"}', values: '0 1 2 3x57'}
+      - {series: 'kith_drops_total{instance="b",reason="unknown_key"}', values: '0+1x60'}
+      - {series: 'kith_drops_total{instance="c",reason="unknown_key"}', values: '0+1x60'}
+      - {series: 'kith_members_replaced{instance="a"}', values: '0x60'}
+      - {series: 'kith_members_replaced{instance="b"}', values: '0x60'}
+      - {series: 'kith_members_replaced{instance="c"}', values: '0x60'}
+      - {series: 'kith_problems{instance="a",code="unknown_key",severity="note"}', values: '1x13'}
+      - {series: 'kith_problems{instance="c",code="unknown_key",severity="note"}', values: '1x13'}
+    alert_rule_test:
+      - alertname: KithStrangers
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {instance: c, reason: unknown_key}
+            exp_annotations: {summary: "c receives packets with an unknown cluster key: kith status shows the sender"}
+  # The copy was running before the first scrape.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_duplicate_identity_total{instance="a"}', values: '1x60'}
+      - {series: 'kith_problems{instance="a",code="duplicate_identity",severity="fault"}', values: '1x60'}
+    alert_rule_test:
+      - alertname: KithDuplicateIdentity
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {instance: a}
+            exp_annotations: {summary: "two processes run under the identity of a"}
+  # Discovery returns no target.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="other"}', values: '1x60'}
+    alert_rule_test:
+      - {alertname: KithUnreachable, eval_time: 4m}
+      - alertname: KithUnreachable
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: kith}
+            exp_annotations: {summary: "Prometheus finds no kithd: check the discovery url and http.monitor"}

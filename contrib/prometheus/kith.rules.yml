@@ -16,10 +16,12 @@ groups:
           summary: "several hosts have the label instance={{ $labels.instance }}: add __meta_kith_cluster to it"
 
       - alert: KithUnreachable
-        expr: up{job="kith"} == 0
+        expr: up{job="kith"} == 0 or (absent(up{job="kith"}) unless on () kith_node_info)
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus"
+          summary: >-
+            {{ with $labels.instance }}{{ . }} does not answer Prometheus
+            {{- else }}Prometheus finds no kithd: check the discovery url and http.monitor{{ end }}
 
       - alert: KithProblem
         # The excluded codes have alerts of their own.
@@ -27,7 +29,7 @@ groups:
           count by (cluster, code) (
             kith_problems{severity="fault",
               code!~"members?_failed|member_(overdue|quarantined|expired)|isolated|self_unhealthy|names_shared",
-              code!~"certificate_expires|renewal_overdue|clock_differs|duplicate_identity|reload_failed"}
+              code!~"renewal_overdue|clock_differs|duplicate_identity|reload_failed"}
             * on (instance) group_left (cluster) instance:kith_node_info:unique)
         for: 5m
         annotations:
@@ -76,10 +78,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost more than a third of the members: it may be cut off"
 
-      - alert: KithViewsDiffer
+      # Hosts are scraped at different moments, so digests compare only in the middle of a time in which
+      # some host saw no change. At other times this series is absent.
+      - record: cluster:kith_view_digest:differs
         expr: >
-          max by (cluster) (kith_view_digest * on (instance) group_left (cluster) instance:kith_node_info:unique)
-          != min by (cluster) (kith_view_digest * on (instance) group_left (cluster) instance:kith_node_info:unique)
+          max by (cluster) (kith_view_digest offset 90s
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
+          != bool min by (cluster) (kith_view_digest offset 90s
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
+          and on (cluster) (instance:kith_node_info:unique
+            and on (instance) (changes(kith_view_digest[4m]) == 0 and kith_view_digest offset 4m))
+
+      - record: instance:kith_services:present
+        expr: >
+          sum by (cluster, instance) (kith_services{state!="absent"}
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
+
+      - alert: KithViewsDiffer
+        # The second part serves a cluster that never rests: one host always lists more instances than another.
+        expr: >
+          last_over_time(cluster:kith_view_digest:differs[5m]) == 1
+          or max by (cluster) (min_over_time(instance:kith_services:present[2m]) and instance:kith_services:present)
+           > min by (cluster) (max_over_time(instance:kith_services:present[2m]) and instance:kith_services:present)
         for: 10m
         annotations:
           summary: "the hosts of {{ $labels.cluster }} disagree about members or services"
@@ -98,15 +118,20 @@ groups:
 
       - alert: KithCertificateEnds
         # KithExpiryNear reports a ticket once for all its hosts, and KithRenewalOverdue a pool.
-        expr: kith_certificate_expiry_timestamp_seconds - time() < 14 * 86400 unless kith_joined_by_ticket == 1
+        expr: >
+          kith_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          unless kith_joined_by_ticket == 1
+          unless on (instance) kith_expiry_near{kind="certificate"} == 0
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
 
       - alert: KithExpiryNear
+        # The fixed times serve a kithd that is too old to have kith_expiry_near.
         expr: >
           min by (cluster, kind) (
-            (kith_next_expiry_timestamp_seconds{kind!="ticket"} - time() < 14 * 86400
-             or kith_next_expiry_timestamp_seconds{kind="ticket"} - time() < 86400)
+            ((kith_next_expiry_timestamp_seconds - time() and kith_expiry_near == 1)
+             or (kith_next_expiry_timestamp_seconds{kind!="ticket"} - time() < 14 * 86400 unless kith_expiry_near)
+             or (kith_next_expiry_timestamp_seconds{kind="ticket"} - time() < 86400 unless kith_expiry_near))
             * on (instance) group_left (cluster) instance:kith_node_info:unique)
         annotations:
           summary: "a {{ $labels.kind }} in {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}: kith status names it"
@@ -133,13 +158,21 @@ groups:
           summary: "the clock of {{ $labels.instance }} is {{ $value }} s from the cluster's median"
 
       - alert: KithStrangers
-        expr: rate(kith_drops_total{reason="unknown_key"}[10m]) > 0
+        # The range is shorter than the wait, so that one burst raises no alert. The counter includes hosts
+        # that return with the former key, and the status does not. A kithd without kith_members_replaced
+        # is too old to export its status.
+        expr: >
+          rate(kith_drops_total{reason="unknown_key"}[4m]) > 0
+          unless on (instance) (kith_members_replaced unless on (instance) kith_problems{code="unknown_key"})
         for: 10m
         annotations:
           summary: "{{ $labels.instance }} receives packets with an unknown cluster key: kith status shows the sender"
 
       - alert: KithDuplicateIdentity
-        expr: increase(kith_duplicate_identity_total[10m]) > 0
+        # The counter may rise before the first scrape, and may rest while the problem lasts.
+        expr: >
+          increase(kith_duplicate_identity_total[10m]) > 0
+          or sum without (code, severity) (kith_problems{code="duplicate_identity", severity="fault"})
         annotations:
           summary: "two processes run under the identity of {{ $labels.instance }}"
 
@@ -156,10 +189,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} failed to reload and uses its previous configuration: run kithd --check"
 
-      - alert: KithServiceDown
+      - record: service:kith_service_up:sum
         expr: >
           sum by (cluster, service) (kith_service_up
-            * on (instance) group_left (cluster) instance:kith_node_info:unique) == 0
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
+
+      # A job that ends within five minutes is not missed.
+      - record: service:kith_service_up:established
+        expr: count_over_time(service:kith_service_up:sum[5m:30s]) >= 10
+
+      - alert: KithServiceDown
+        # A deregistered instance has no series, as after the exit of kith run.
+        expr: (service:kith_service_up:sum or 0 * last_over_time(service:kith_service_up:established[1d])) == 0
         for: 5m
         annotations:
           summary: "no instance of {{ $labels.service }} in {{ $labels.cluster }} is usable"
