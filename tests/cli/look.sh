@@ -117,7 +117,7 @@ check "state, since when, which incarnation" \
 check "who refused, by which path" \
 	says "02:51:01.302  local probe refused: no direct answer, 2 indirect probes failed, TCP refused"
 check "who suspected" says "suspected by web-2: no direct answer, TCP timed out"
-check "the transition" grep -q 'suspect -> failed  *3 of 3' "$tmp/out"
+check "the transition, without surplus evidence" grep -q 'suspect -> failed  *3 of 3' "$tmp/out"
 check "the verdict" says "its host is up, but kithd is not"
 check "what to do" says "on that host: systemctl status kithd"
 check "the name is asked for" asked 'r == {"command": "kith.why", "body": {"name": "db-3"}}'
@@ -278,7 +278,9 @@ cat >"$tmp/watch.json" <<'WATCH'
       "from": null, "to": "alive", "cause": "joined", "by": null, "evidence": 0, "need": 2},
     {"index": 10, "at": "2026-11-23T05:13:02.551Z", "kind": "member", "node": "web-2", "id": "bb",
       "from": "alive", "to": "suspect", "cause": "suspect", "by": {"name": "db-1", "id": "cc"},
-      "evidence": 1, "need": 3}]}},
+      "evidence": 1, "need": 3},
+    {"index": 10, "at": "2026-11-23T05:13:03.000Z", "kind": "member", "node": "web-2", "id": "bb",
+      "from": "suspect", "to": "failed", "cause": "failed", "by": null, "evidence": 4, "need": 3}]}},
   {"close": true}]}
 WATCH
 fake "$tmp/watch.json"
@@ -287,6 +289,7 @@ check "a watch ends when kithd does" exits 3
 check "a line a change" grep -qx '05:12:44.120  db-4              joined      -' "$tmp/out"
 check "with who said so" \
 	grep -qx '05:13:02.551  web-2             suspect     was alive, by db-1, 1 of 3' "$tmp/out"
+check "surplus evidence is not counted" grep -q '^05:13:03.000 .* 3 of 3$' "$tmp/out"
 check "what is lost is said" tells "some earlier changes are no longer available"
 check "it goes on where it was" asked 'r["body"] == {"from": 10, "wait_ms": 60000}'
 fake "$tmp/watch.json"
@@ -294,9 +297,10 @@ run watch members --from 7 --json
 cat >"$tmp/lines.py" <<'PYTHON'
 import json, sys
 d = [json.loads(line) for line in open(sys.argv[1], encoding="utf-8")]
-assert [x["v"] for x in d] == [1] * 4, d
+assert [x["v"] for x in d] == [1] * 5, d
 assert d[0]["kind"] == "lost" and d[1]["node"] == "db-4" and d[1]["from"] is None, d
-assert d[2]["by"]["name"] == "db-1" and d[3]["error"]["code"] == "daemon_gone", d
+assert d[2]["by"]["name"] == "db-1" and d[3]["evidence"] == 4, d
+assert d[4]["error"]["code"] == "daemon_gone", d
 PYTHON
 check "as JSON a document a line, the end too" "$python" "$tmp/lines.py" "$tmp/out"
 check "from is where it begins" "$python" -c '

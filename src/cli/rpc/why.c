@@ -82,6 +82,7 @@ static void print_entry(struct kith_cli *c, struct kith_reply *r, struct kith_va
 {
 	char line[LINE_MAX_LEN], clean[LINE_MAX_LEN], when[40], incarnation[KITH_AGE_TEXT_MAX];
 	uint64_t need = kith_reply_uint(entry, "need", 0);
+	const uint64_t evidence = kith_reply_uint(entry, "evidence", 0);
 	struct kith_text t;
 
 	kith_text_init(&t, line, sizeof(line));
@@ -92,7 +93,7 @@ static void print_entry(struct kith_cli *c, struct kith_reply *r, struct kith_va
 	if (need > 0)
 		fprintf(c->out, "%*s  %llu of %llu",
 			(int)(kith_text_width(clean) < 50 ? 50 - kith_text_width(clean) : 0), "",
-			(unsigned long long)kith_reply_uint(entry, "evidence", 0),
+			(unsigned long long)(evidence < need ? evidence : need),
 			(unsigned long long)need);
 	if (c->verbose)
 		fprintf(c->out, "  incarnation %s", kith_ask_incarnation(entry, incarnation));

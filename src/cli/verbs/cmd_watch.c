@@ -50,6 +50,7 @@ static const char *detail(struct kith_reply *r, struct kith_value change, char *
 	const char *from = kith_reply_text(r, change, "from", "");
 	const char *by = kith_reply_text(r, change, "by.name", kith_reply_text(r, change, "by.id", ""));
 	const uint64_t evidence = kith_reply_uint(change, "evidence", 0);
+	const uint64_t need = kith_reply_uint(change, "need", 0);
 	struct kith_text t;
 
 	kith_text_init(&t, out, size);
@@ -59,9 +60,9 @@ static const char *detail(struct kith_reply *r, struct kith_value change, char *
 		add_part(&t, "by ", by);
 	if (evidence > 0) {
 		add_part(&t, "", "");
-		kith_text_u64(&t, evidence);
+		kith_text_u64(&t, evidence < need ? evidence : need);
 		kith_text_str(&t, " of ");
-		kith_text_u64(&t, kith_reply_uint(change, "need", 0));
+		kith_text_u64(&t, need);
 	}
 	return out;
 }
