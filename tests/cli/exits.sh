@@ -115,6 +115,13 @@ else
 	skip "exit 4: a socket of somebody else" "setpriv is missing"
 fi
 
+# Two frames open channels, with an empty request and with half a request.
+printf 'o\1\0\0\0\0\0o\2\0\0\0\1\0\201' >"$tmp/frames"
+rc=0
+"$kith" remote <"$tmp/frames" >"$tmp/out" 2>"$tmp/err" || rc=$?
+check "kith remote survives malformed requests" exits 0
+check "  and answers each with an error" test "$(grep -ao message "$tmp/out" | wc -l)" -eq 2
+
 # A full disk behind stdout.
 if [ -c /dev/full ]; then
 	rc=0

@@ -54,8 +54,8 @@ static int answer(void *ctx, struct kith_bytes bytes, struct kith_buf *reply)
 	if (run->socket == run->socket_buf) /* the default changes when a user's kithd starts */
 		c.socket = kith_exchange_socket(c.socket_buf, sizeof(c.socket_buf));
 	kith_reply_init(&request);
-	(void)!kith_reply_feed(&request, bytes.p, bytes.len,
-			       &used); /* a bad request names no step */
+	if (bytes.len > 0) /* a bad request names no step */
+		(void)!kith_reply_feed(&request, bytes.p, bytes.len, &used);
 	step = kith_reply_text(&request, request.root, "step", "");
 	timeout_ms = kith_reply_uint(request.root, "timeout_ms", (uint64_t)c.timeout_ms);
 	c.timeout_ms = timeout_ms < INT32_MAX ? (int64_t)timeout_ms : INT32_MAX;
