@@ -314,9 +314,14 @@ def unheard_members():
     fails("an expired member confirms no revocation", peer.ask(*revoke), "isolated")
     clock.set(0)
     until(lambda: first.sees(peer))
+    pool = ("authority", "pool", "app", "--name")
+    first.kith(*pool, "app-*")
     peer.stop(signal.SIGTERM)
     until(lambda: first.sees(peer, "restarting"))
     fails("nor one whose only peer may be back behind a cut", first.ask(*revoke), "isolated")
+    check("an extension of a pool needs no peer", first.ask(*pool, "app-*")["ok"])
+    check("nor does a wider scope", first.ask(*pool, "a*")["ok"])
+    fails("but a narrower one does", first.ask(*pool, "app-*"), "isolated")
 
 
 def lost_revocation_in_pool():

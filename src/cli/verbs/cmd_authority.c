@@ -243,7 +243,7 @@ static bool is_listed(struct kith_impact *x, const struct kith_mid *id)
 
 static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_file *f,
 			      const struct kith_mid *id, struct kith_impact *x, bool is_narrowed,
-			      bool *is_told)
+			      bool may_expel, bool *is_told)
 {
 	struct kith_spread spread = {.may_stop = false};
 	enum kith_exit got = KITH_EXIT_YES;
@@ -254,8 +254,8 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_fi
 		got = kith_vouch_is_pool_file(f) || is_listed(x, id) || (is_narrowed && c->via != NULL)
 			      ? kith_vouch_tell(c, last_of(f))
 			      : kith_vouch_try_to_tell(c, last_of(f), is_told);
-	/* A repeated narrowing looks like an extension to the kithd that took the first one. */
-	if (got == KITH_EXIT_YES && *is_told && (is_narrowed || is_listed(x, id)))
+	/* An extension can wait for the other members. Only --expel tells a repeated narrowing from one. */
+	if (got == KITH_EXIT_YES && *is_told && (is_narrowed || (may_expel && is_listed(x, id))))
 		got = kith_spread_check(c, &spread, "new scope");
 	if (got == KITH_EXIT_YES && !*is_told && is_narrowed)
 		fputs("kith: warning: the cluster keeps the former scope, and expels nobody yet\n"
@@ -402,7 +402,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	}
 	if (got == KITH_EXIT_YES)
 		got = publish(c, &f, &id, impact, !is_new && kith_former_is_narrowed(&former, &v),
-			      &is_told);
+			      kith_args_has(a, "expel"), &is_told);
 	if (got == KITH_EXIT_YES)
 		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
 	kith_impact_close(impact);
