@@ -199,7 +199,31 @@ def bad_input():
     check("none of these signed anything", on("admin", "cat prod.issued") == log)
 
 
+def shared_with_ssh():
+    blocks = "python3 -c 'import os, sys; print(os.get_blocking(1), file=sys.stderr)' 2>blocks"
+    expect("ssh leaves a shared pipe blocking", f"""
+        (kith stats --every 1s --via one 2>&1 >began &
+        until test -s began; do sleep 0.05; done; {blocks}; kill $!) | cat; cat blocks""", 0, "True")
+    expect("and its message precedes kith's", "kith --via nobody@one 2>&1 | sed -n 1p", 3, "denied")
+    on("admin", "printf '%s\\n' 'Host shared jumped proxied' \"$(ssh -G one | grep ^hostname)\" "
+                "'Host shared' 'ControlMaster auto' 'ControlPath /lab/master' 'ControlPersist 10' "
+                "'Host jumped' 'ProxyJump one' 'Host proxied' 'ProxyCommand ssh -W %h:%p one' "
+                "'Host two' >>/lab/ssh_config")
+    expect("later logins inherit no connection", "kith members --via shared && test ! -e /lab/master",
+           0, "here")
+    expect("but kith uses the user's", "ssh shared true && mv /lab/key /lab/away && "
+           "kith members --via shared; mv /lab/away /lab/key; ssh -O exit shared", 0, "here")
+    for host in ("jumped", "proxied"):
+        expect(f"no time limit ends the prompt of a {host} login",
+               f"kith members --via {host} && ! grep Timeout calls", 0, "here")
+
+
 def via():
+    on("admin", "(FAULT='exec sleep 100' kith --via one -t 200ms; echo exit $?) >hung 2>&1 &\n"
+                "until grep -q Timeout=1.- calls; do sleep 0.05; done")
+    expect("a short --timeout leaves time for the login",
+           """FAULT='sleep 1.1; exec "$@"' kith members --via one -t 1s""", 0, "here")
+    shared_with_ssh()
     expect("KITH_VIA selects a member", "KITH_VIA=one kith members one", 0, "here")
     expect("but not for an offline verb", "KITH_VIA=one kith issued && test ! -s calls", 0, "admitted")
     expect("a verb for this host refuses it", "KITH_VIA=one kith leave --permanent", 2, "this host")
@@ -217,7 +241,6 @@ def via():
     expect("a failed login is reported", "kith --via nobody@one", 3, "connection to nobody@one")
     expect("seeds need no login", "KITH_VIA=nobody@one kith authority seeds", 0, "")
     expect("an address may have a scope", "FAULT='exit 255' kith --via root@fe80::1%lo", 3, "connection")
-    expect("--timeout ends a login", "FAULT='exec sleep 100' kith --via one -t 200ms", 3, "time ran out")
     expect("a killed command leaves no ssh", """
         FAULT='echo $$ >ssh.pid; exec "$@"' kith stats --every 1s --via one >seen &
         until test -s seen; do sleep 0.05; done; kill -9 $!
@@ -226,14 +249,21 @@ def via():
         expect(f"{verb} ends with its ssh", f"{cut('connect')} kith {verb} --via one", 3, "ssh has no")
     expect("an earlier release is reached by forwarding", f"{OLDER} kith members --via one", 0, "here")
     on("admin", """sed -i.all 's/^/command="cat" /' /lab/key.pub""")
-    expect("so is an account whose forced command never exits", "kith members --via one -t 12s", 0, "here")
+    expect("so is an account whose forced command never exits", "timeout 25 kith members --via one", 0,
+           "here")
     on("admin", "mv /lab/key.pub.all /lab/key.pub")
+    slow = "case $* in *remote*) echo; until test -e tried; do sleep 0.05; done;; *) touch tried; esac"
+    expect("a slow session is awaited if forwarding fails",
+           f"""FAULT='{slow}; exec "$@"' kith members --via two""", 0, "here")
     expect("ssh gets a time limit", "kith members --via two && cat calls", 0, "-oConnectTimeout=10")
     on("admin", "printf '%s\\n' 'RemoteCommand false' 'RequestTTY force' 'ConnectTimeout 77' "
                 "'ServerAliveInterval 77' 'LocalForward /none/socket /run/none' 'ExitOnForwardFailure yes' "
                 ">>/lab/ssh_config")
     expect("unless the user has one; settings for a terminal session do no harm, nor a ban on forwarding",
            "kith members --via two && ! grep -e Timeout -e Alive calls", 0, "here")
+    expect("--timeout ends a login that hangs",
+           "until grep -q ^exit hung; do sleep 0.05; done; grep -x 'exit 3' hung && cat hung",
+           0, "time ran out")
 
 
 def change_key(*hosts):

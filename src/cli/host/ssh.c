@@ -13,13 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SSH_FAILED = 255, POLL_MS = 10, EXIT_WAIT_MS = 500, WORDS_MAX = 12, SETTINGS_MAX = 32768 };
+enum { SSH_FAILED = 255, POLL_MS = 10, EXIT_WAIT_MS = 500, WORDS_MAX = 14, SETTINGS_MAX = 32768 };
 /* A session can start late, because pam_systemd waits up to 25 seconds for logind. */
-enum { GREETING_WAIT_MS = 30000 };
+enum { GREETING_WAIT_MS = 30000, GREETING_USUAL_MS = 2000 };
+enum { LOGIN_MS = 10000 }; /* enough for a login without a prompt */
 
 /* --- running ssh --- */
 
@@ -35,12 +37,53 @@ static bool is_destination(const char *login)
 	       (scope == NULL || memchr(login, ':', (size_t)(scope - login)) != NULL);
 }
 
+/* ssh makes its standard error non-blocking, and with it that of every process that shares the
+ * pipe. So ssh gets a socket of its own, and a process copies the messages. */
+static bool relay_errors(struct kith_ssh *s)
+{
+	char bytes[BUFSIZ];
+	struct stat st;
+	ssize_t len;
+	int pair[2];
+
+	s->errors = STDERR_FILENO;
+	if (fstat(STDERR_FILENO, &st) != 0 || !(S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)))
+		return true;
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
+		return false;
+	s->errors = pair[1];
+	s->relay_pid = kith_fork_bound();
+	if (s->relay_pid != 0) {
+		close(pair[0]);
+		return s->relay_pid > 0;
+	}
+	close(pair[1]);
+	while ((len = read(pair[0], bytes, sizeof(bytes))) > 0)
+		fwrite(bytes, 1, (size_t)len, stderr);
+	_exit(0);
+}
+
+/* The relay copies the last messages, and ends even if a ProxyCommand still has the socket. */
+static void end_relay(const struct kith_ssh *s)
+{
+	if (s->errors == STDERR_FILENO)
+		return;
+	shutdown(s->errors, SHUT_WR);
+	close(s->errors);
+	if (s->relay_pid > 0)
+		waitpid(s->relay_pid, NULL, 0);
+}
+
 /* Starts ssh, and returns the socket that is its input and output, or -1. */
 static int start(struct kith_ssh *s, const char *const *words, bool hides_errors)
 {
 	const char *argv[KITH_SSH_OPTIONS_MAX + WORDS_MAX] = {"ssh", "-Tax"}, **next = argv + 2;
 	int pair[2];
 
+	/* Later logins would inherit this one's lack of an agent, or end with this command. */
+	*next++ = "-oControlMaster=no";
+	if (s->never_prompts)
+		*next++ = "-oBatchMode=yes";
 	for (size_t i = 0; s->options[i] != NULL; i++)
 		*next++ = s->options[i];
 	while (*words != NULL)
@@ -55,7 +98,7 @@ static int start(struct kith_ssh *s, const char *const *words, bool hides_errors
 	}
 	signal(SIGTERM, SIG_DFL);
 	if (dup2(pair[1], STDIN_FILENO) >= 0 && dup2(pair[1], STDOUT_FILENO) >= 0 &&
-	    (!hides_errors || dup2(pair[1], STDERR_FILENO) >= 0))
+	    dup2(hides_errors ? pair[1] : s->errors, STDERR_FILENO) >= 0)
 		execvp(*argv, (char *const *)(void *)argv);
 	perror("kith: cannot run ssh");
 	_exit(SSH_FAILED);
@@ -99,13 +142,9 @@ static void choose_options(const struct kith_cli *c, struct kith_ssh *s, int64_t
 {
 	const struct {
 		const char *line, *option;
-	} all[KITH_SSH_OPTIONS_MAX - 1] = {
-		{"\nconnecttimeout none\n", c->timeout_given ? NULL : "-oConnectTimeout=10"},
+	} all[KITH_SSH_OPTIONS_MAX - 2] = {
 		{"\nserveraliveinterval 0\n", "-oServerAliveInterval=15"},
 		{"\nloglevel INFO\n", c->quiet ? "-oLogLevel=ERROR" : NULL},
-		{"\nbatchmode no\n", s->never_prompts ? "-oBatchMode=yes" : NULL},
-		/* Other sessions must not depend on an ssh that ends with this command. */
-		{"\ncontrolpersist no\n", "-oControlMaster=no"},
 		{"\nremotecommand ", "-oRemoteCommand=none"},
 		{"\nsessiontype none\n", "-oSessionType=default"},
 		{"\nstdinnull yes\n", "-oStdinNull=no"},
@@ -125,6 +164,23 @@ static void choose_options(const struct kith_cli *c, struct kith_ssh *s, int64_t
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
 		if (all[i].option != NULL && strstr(settings, all[i].line) != NULL)
 			s->options[count++] = all[i].option;
+	/* ConnectTimeout would also count the time at a jump host's prompt. */
+	if (strstr(settings, "\nconnecttimeout none\n") == NULL ||
+	    strstr(settings, "\nproxyjump ") != NULL || strstr(settings, "\nproxycommand ") != NULL)
+		return;
+	snprintf(s->connect_option, sizeof(s->connect_option), "-oConnectTimeout=%lld",
+		 (long long)((c->timeout_given ? c->timeout_ms : LOGIN_MS) + 999) / 1000);
+	s->options[count] = s->connect_option;
+}
+
+/* Only --timeout limits a whole login, because a person may have to answer a prompt. A short one is
+ * meant for kithd's answer, unless the verb can do without the login. */
+static int64_t login_deadline_ms(const struct kith_cli *c, const struct kith_ssh *s)
+{
+	if (!c->timeout_given)
+		return INT64_MAX;
+	return kith_now_ms() +
+	       (c->timeout_ms > LOGIN_MS || s->never_prompts ? c->timeout_ms : LOGIN_MS);
 }
 
 /* --- failures --- */
@@ -185,7 +241,8 @@ static bool is_listening(const struct sockaddr_un *at)
 
 /* The local socket loses its name at once and is used through a descriptor, so that Ctrl-C leaves
  * no file behind. A shared connection is avoided, because it would keep the forwarding. */
-static enum kith_exit forward_socket(struct kith_cli *c, struct kith_ssh *s, int64_t deadline_ms)
+static enum kith_exit forward_socket(struct kith_cli *c, struct kith_ssh *s, int64_t deadline_ms,
+				     bool hides_errors)
 {
 	const char *remote = s->socket != NULL ? s->socket : kith_place_system_socket();
 	struct sockaddr_un local = {.sun_family = AF_UNIX};
@@ -211,7 +268,7 @@ static enum kith_exit forward_socket(struct kith_cli *c, struct kith_ssh *s, int
 	snprintf(local.sun_path, sizeof(local.sun_path), "%s/socket", directory);
 	snprintf(forward, sizeof(forward), "-L%s:%s", local.sun_path, remote);
 	s->is_forwarded = true;
-	s->control = start(s, words, false);
+	s->control = start(s, words, hides_errors);
 	while (!kith_spawn_ended(&s->pid, POLL_MS) && !is_listening(&local) &&
 	       kith_now_ms() < deadline_ms)
 		continue;
@@ -223,6 +280,32 @@ static enum kith_exit forward_socket(struct kith_cli *c, struct kith_ssh *s, int
 	if (fd >= 0)
 		return KITH_EXIT_YES;
 	return kith_ssh_is_lost(c) ? kith_ssh_fail(c) : fail_late(c);
+}
+
+/* Replaces a silent session if a forwarded socket reaches kithd. The session may merely be slow, so
+ * this asks no question, and a failure changes nothing. */
+static bool try_forwarding(struct kith_cli *c, struct kith_ssh *s, int64_t deadline_ms)
+{
+	struct kith_cli trial = *c;
+	struct kith_ssh second = *s;
+	struct kith_exchange x;
+	bool is_answered = false;
+
+	trial.via = &second;
+	second.pid = 0;
+	second.never_prompts = true;
+	if (forward_socket(&trial, &second, deadline_ms, true) == KITH_EXIT_YES) {
+		is_answered = kith_exchange_open(&x, trial.socket, deadline_ms) == 0;
+		kith_exchange_close(&x);
+	}
+	end(is_answered ? &s->pid : &second.pid);
+	if (is_answered) {
+		*s = second;
+		c->socket = memcpy(c->socket_buf, trial.socket_buf, sizeof(c->socket_buf));
+	} else if (second.control >= 0) {
+		close(second.control);
+	}
+	return is_answered;
 }
 
 static int await_exit(struct kith_ssh *s)
@@ -275,7 +358,7 @@ static enum kith_exit fall_back(struct kith_cli *c, struct kith_ssh *s, int64_t 
 	if (status == KITH_EXIT_USAGE) /* an earlier release does not know the verb */
 		*s->output = '\0';
 	if (!s->needs_root)
-		return forward_socket(c, s, deadline_ms);
+		return forward_socket(c, s, deadline_ms, false);
 	/* A kith that the login does not find may be in the PATH of sudo. */
 	s->is_scripted = status == KITH_EXIT_USAGE || status == KITH_CHILD_NOT_FOUND;
 	if (s->is_scripted)
@@ -301,17 +384,25 @@ static int64_t await_login(int fd, int64_t deadline_ms)
 static bool await_greeting(struct kith_ssh *s, int fd, int64_t deadline_ms)
 {
 	static const char greeting[] = KITH_CHANNELS_GREETING;
-	size_t matched = 0;
 	char byte;
 
-	while (greeting[matched] != '\0') {
+	while (greeting[s->greeted] != '\0') {
 		if (read_until(fd, &byte, 1, deadline_ms) == 0)
 			return false;
-		matched = byte == greeting[matched] ? matched + 1 : byte == *greeting;
+		s->greeted = byte == greeting[s->greeted] ? s->greeted + 1 : byte == *greeting;
 		add_output(s, byte);
 	}
 	*s->output = '\0';
 	return true;
+}
+
+/* Returns whether a session that has begun neither greets nor ends in the usual time. */
+static bool is_silent(struct kith_ssh *s, int fd, int64_t deadline_ms)
+{
+	const int64_t usual_ms = kith_now_ms() + GREETING_USUAL_MS;
+
+	return usual_ms < deadline_ms && !await_greeting(s, fd, usual_ms) &&
+	       kith_now_ms() >= usual_ms;
 }
 
 static enum kith_exit start_channels(struct kith_cli *c, struct kith_ssh *s, int fd)
@@ -333,11 +424,10 @@ static enum kith_exit start_channels(struct kith_cli *c, struct kith_ssh *s, int
 				   : kith_cli_fail_errno(c, errno, NULL, "cannot start a process");
 }
 
-/* Only --timeout limits the whole login, because a person may have to answer a prompt. With --json,
- * an earlier release keeps its complaint off the terminal. */
+/* With --json, an earlier release keeps its complaint off the terminal. */
 enum kith_exit kith_ssh_open(struct kith_cli *c, struct kith_ssh *s)
 {
-	const int64_t deadline_ms = c->timeout_given ? kith_now_ms() + c->timeout_ms : INT64_MAX;
+	const int64_t deadline_ms = login_deadline_ms(c, s);
 	char socket[KITH_SHELL_WORD_MAX], command[KITH_SHELL_WORD_MAX + 64];
 	const char *const words[] = {"-oClearAllForwardings=yes", "--", s->login, command, NULL};
 	int64_t greeting_ms;
@@ -350,13 +440,18 @@ enum kith_exit kith_ssh_open(struct kith_cli *c, struct kith_ssh *s)
 				     "%s: '%s' is not a destination for ssh", s->flag, s->login);
 	c->via = s;
 	s->control = -1;
+	if (!relay_errors(s))
+		return kith_cli_fail_errno(c, errno, NULL, "cannot start a process");
 	snprintf(command, sizeof(command), "kith remote --json --sudo %s%s",
 		 s->needs_root ? "always" : "auto",
 		 kith_shell_word(" --socket=", s->socket, socket));
 	choose_options(c, s, deadline_ms);
 	fd = start(s, words, false);
 	greeting_ms = s->needs_root ? deadline_ms : await_login(fd, deadline_ms);
-	if (await_greeting(s, fd, greeting_ms)) {
+	if (!s->needs_root && is_silent(s, fd, greeting_ms) &&
+	    try_forwarding(c, s, (kith_now_ms() + greeting_ms) / 2)) {
+		got = KITH_EXIT_YES;
+	} else if (await_greeting(s, fd, greeting_ms)) {
 		got = start_channels(c, s, fd);
 	} else if (kith_now_ms() >= deadline_ms) {
 		got = fail_late(c);
@@ -364,7 +459,7 @@ enum kith_exit kith_ssh_open(struct kith_cli *c, struct kith_ssh *s)
 		got = fall_back(c, s, deadline_ms);
 	} else {
 		end(&s->pid);
-		got = forward_socket(c, s, deadline_ms);
+		got = forward_socket(c, s, deadline_ms, false);
 	}
 	close(fd);
 	return got;
@@ -390,6 +485,7 @@ void kith_ssh_close(struct kith_cli *c)
 	if (c->via->control >= 0)
 		close(c->via->control);
 	end(&c->via->channels_pid);
+	end_relay(c->via);
 	c->via = NULL;
 }
 

@@ -12,7 +12,7 @@
 
 #include <sys/types.h>
 
-enum { KITH_SSH_OPTIONS_MAX = 11, KITH_SSH_OUTPUT_MAX = 320 };
+enum { KITH_SSH_OPTIONS_MAX = 9, KITH_SSH_OUTPUT_MAX = 320 };
 /* After its time, a step may still have to end a ping and undo a trial. */
 enum { KITH_SSH_GRACE_MS = 15000 };
 
@@ -32,8 +32,10 @@ struct kith_ssh {
 	bool needs_root, never_prompts;
 
 	const char *options[KITH_SSH_OPTIONS_MAX];
-	pid_t pid, channels_pid;
-	int control;
+	char connect_option[48];
+	pid_t pid, channels_pid, relay_pid;
+	int control, errors;
+	size_t greeted;	   /* the bytes of the greeting that have arrived */
 	bool is_forwarded; /* the host runs no `kith remote`, so c->socket leads to its kithd */
 	bool is_scripted;  /* the same if it needs root: only kith_ssh_run() works */
 	char output[KITH_SSH_OUTPUT_MAX]; /* the last text that the host printed at the login */
