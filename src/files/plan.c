@@ -93,10 +93,10 @@ static enum kith_plan_verdict judge_identity_file(const struct kith_plan_input *
 	const enum kith_plan_verdict order =
 		is_related && !in->is_forced ? compare(in) : KITH_PLAN_INSTALL;
 
-	if (order == KITH_PLAN_EARLIER)
+	if (order == KITH_PLAN_EARLIER || order == KITH_PLAN_SAME)
 		return order;
 	if (in->is_unattended)
-		return order == KITH_PLAN_SAME ? order : KITH_PLAN_ADMITTED;
+		return KITH_PLAN_ADMITTED;
 	return in->is_running && order != KITH_PLAN_SHORTER ? KITH_PLAN_NEEDS_RESTART : order;
 }
 

@@ -107,6 +107,12 @@ static bool take_host_name(const struct kith_vouching *v, char name[KITH_NAME_MA
 	return strcmp(name, "localhost") != 0 && kith_ticket_allows(name, v);
 }
 
+bool kith_enrol_may_be_copy(const struct kith_enrolment *e, char name[KITH_NAME_MAX + 1])
+{
+	return e->in.name == NULL && e->in.offered.file->has_ticket &&
+	       take_host_name(&e->in.offered.signer, name) && strcmp(name, e->plan.file.name) != 0;
+}
+
 /* Makes a name from the first pattern, with eight digits of the member's id for its star. */
 static void make_name(const struct kith_vouching *v, const struct kith_mid *mid,
 		      char name[KITH_NAME_MAX + 1])
@@ -236,6 +242,7 @@ bool kith_enrol_apply_rotation(struct kith_idfile *f, const struct kith_state *s
 enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 					 const struct kith_idfile *offered, struct kith_report *r)
 {
+	const bool lacks_mark = e->is_first && !kith_state_is_first(e->stored.state->path);
 	struct kith_plan *p = &e->plan;
 
 	if (!decode(&e->in.offered, offered, e->in.now_s)) {
@@ -245,6 +252,11 @@ enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 		return KITH_FILE_OK;
 	}
 	kith_plan_make(p, &e->in);
+	if (p->verdict == KITH_PLAN_SAME && e->in.is_running && lacks_mark)
+		p->verdict = KITH_PLAN_NEEDS_RESTART;
+	e->completes = e->in.is_running ? e->stored.note.is_unconfirmed
+					: p->verdict == KITH_PLAN_SAME &&
+						  (lacks_mark || e->stored.file.has_identity);
 	if (p->verdict == KITH_PLAN_ADMITTED && !offered->has_ticket)
 		refuse(e, p->verdict,
 		       "this host is already a member; install the file with kith join FILE");

@@ -21,7 +21,9 @@ struct kith_enrolment {
 	struct kith_machine_marks recorded;
 	struct kith_plan plan;
 	bool changes_file, changes_keys_or_seeds;
-	char why[256]; /* the reason why the host gets no certificate, or "" if none is needed */
+	bool completes; /* the file stays, but an interrupted change or the first host's mark is due
+			 */
+	char why[256];	/* the reason why the host gets no certificate, or "" if none is needed */
 	char former[KITH_PATH_MAX + 48]; /* the directory of a replaced identity, or "" */
 };
 
@@ -34,6 +36,9 @@ enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 /* Carries the plan out. The caller holds the member's lock unless in.is_running. */
 enum kith_file_result kith_enrol_commit(struct kith_enrolment *e, struct kith_report *r);
 void kith_enrol_close(struct kith_enrolment *e);
+/* Returns whether the host keeps an identity although the ticket would now call it `name`, after
+ * its host name. It was then renamed, or is a copy that the machine's marks do not show. */
+bool kith_enrol_may_be_copy(const struct kith_enrolment *e, char name[KITH_NAME_MAX + 1]);
 /* Gives *f the cluster keys that a member with this file and state directory would use. Returns
  * whether they differ from the file's. */
 bool kith_enrol_apply_rotation(struct kith_idfile *f, const struct kith_state *s);

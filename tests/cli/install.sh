@@ -152,7 +152,7 @@ refuses() { exits "$1" && tells "$2"; }
 run join db-1.join --state db-1 --config db-1.conf --json
 check "join as JSON" json "d.pop('not_after') and d == {'v': 1, 'ok': True, 'cluster': 'prod',
 	'name': 'db-1', 'zone': 'b', 'state_dir': 'db-1', 'config_file': 'db-1.conf/kith.conf',
-	'next': 'kithd -c db-1.conf/kith.conf --state db-1'}"
+	'next': 'kithd -c db-1.conf/kith.conf --state db-1', 'changed': False}"
 run join db-2.join --name db-9 --state unmade
 check "an identity file is no ticket" refuses 2 "the identity file of db-2, not a ticket"
 check "and is then not installed" absent unmade

@@ -7,6 +7,7 @@ SEED=N chooses another sequence for the scene `agreement`.
 
 import concurrent.futures
 import fcntl
+import json
 import os
 import random
 import re
@@ -280,4 +281,26 @@ def latecomers():
     check("a revoked host is refused", done.returncode == REFUSED and "revoked" in done.stderr, done)
 
 
-run(agreement, writers, moves, latecomers)
+def repeats():
+    clock = Clock("all")
+    first = found(clock, "first")
+
+    def changes(host, text, *words):
+        return json.loads(host.install(text, "--json", *words).stdout)["changed"]
+
+    for name, source, words in (("guest", ("ticket",), ("-n", "guest")), ("db", ("admit", "db"), ())):
+        host, text = Host(name, clock), first.kith(*source).stdout
+        check(f"the file of kith {source[0]} changes a new host", changes(host, text, *words))
+        check("    but only once", not changes(host, text, *words))
+        host.start()
+        check("    and a running member accepts a repeat", not changes(host, text, *words))
+    for flag in ("--force", "--first"):
+        done = host.kith("join", "-", "--state", "db", flag, stdin=text, code=REFUSED)
+        check(f"{flag} still needs a stop", "stop kithd" in done.stderr, done)
+    host.stop()
+    check("the mark of a first host is a change", changes(host, text, "--first"))
+    host.start()
+    check("    that can be repeated too", not changes(host, text, "--first"))
+
+
+run(agreement, writers, moves, latecomers, repeats)

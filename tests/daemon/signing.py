@@ -188,7 +188,7 @@ def ticket_changes():
     answer = json.loads(guest.kith(*take, "--json", stdin=ticket).stdout)
     check("a later ticket answers as JSON, with nothing left to do", answer.pop("not_after") and answer
           == {"v": 1, "ok": True, "cluster": "prod", "name": "guest", "zone": "z", "state_dir": "guest",
-              "config_file": None, "next": None}, answer)
+              "config_file": None, "next": None, "changed": True}, answer)
     check("and the member has it", guest.ask("status")["self"]["certificate_left_s"] > 8 * DAY_S)
 
 

@@ -313,7 +313,7 @@ def tickets(first):
     check("renew --file warns", warning in first.run("kith renew job-3 --file --service 'db' >job-3.join"))
     status = last.run("kith status", (0, 1))
     check("the next ticket keeps the name",
-          "job-3 has taken" in last.follow(status, "kith join", FILE="job.join"))
+          "job-3 is already a member" in last.follow(status, "kith join", FILE="job.join"))
     last.kill()
     out = first.follow(last.run("kith init --identity"), "kith admit", " >job-3.join", NAME="job-3")
     check("admit --key mentions tickets", "ticket's expiry" in out)

@@ -108,7 +108,14 @@ def image(lab):
         return sorted(p.parent.name[:6] for p in Path(host.state).rglob("identity")
                       if p.read_bytes() == secret)
 
+    def join_as(host_name, *words):
+        return subprocess.run(["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', host_name,
+                               KITH, "-q", "join", ticket, "--state", renamed.state, *words],
+                              text=True, capture_output=True, timeout=BOUND_S, check=True).stderr
+
     shutil.copytree(builder.state, renamed.state)
+    check("another host name alone gets a warning", "identity of builder" in join_as("web-1"))
+    check("unless the name is meant", join_as("web-1", "--name", "builder") + join_as("builder") == "")
     Path(builder.state, "machine").unlink(missing_ok=True)  # as after an upgrade from 1.1.0
     enrol(builder, ticket, "builder", machine=1)
     shutil.copytree(builder.state, booted.state)

@@ -305,7 +305,7 @@ enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 		got = commit(in, c, e);
 	if (got != KITH_EXIT_YES || kith_plan_refuses(&e->plan))
 		return got != KITH_EXIT_YES ? got : refuse(in, c, e);
-	if (e->in.is_running && (e->changes_file || e->stored.note.is_unconfirmed))
+	if (e->in.is_running && (e->changes_file || e->completes))
 		return change_running(in, c, e);
 	if (e->former[0] != '\0')
 		kith_cli_say(c, "this host has another name or machine than %s, so it gets a new identity; "

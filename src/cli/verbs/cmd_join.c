@@ -83,19 +83,29 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	const struct kith_certificate cert = kith_admit_certificate(f);
 	const bool is_ahead = e->plan.verdict == KITH_PLAN_POOLED || e->plan.verdict == KITH_PLAN_EARLIER;
 	const bool is_done = is_ahead || e->in.is_running;
-	char start[2 * KITH_PLACE_MAX + 64], end[KITH_DATE_TEXT];
+	const bool is_changed = e->changes_file || e->completes || in->config_written;
+	char start[2 * KITH_PLACE_MAX + 64], end[KITH_DATE_TEXT], host[KITH_NAME_MAX + 1];
 	struct kith_answer an;
 
 	kith_install_start(in, start, sizeof(start));
 	kith_admit_date(cert.not_after, end);
+	if (kith_enrol_may_be_copy(e, host))
+		fprintf(c->err,
+			"kith: warning: the host %s keeps the name and identity of %s\n"
+			"      If it is a copy, stop kithd and repeat the command with --name %s.\n"
+			"      Otherwise, --name %s avoids this warning.\n",
+			host, f->name, host, f->name);
 	if (e->plan.skips_key)
 		kith_cli_say(c, "the file has a former cluster key, so this host keeps its own\n  %s", hint);
 	if (is_ahead)
 		kith_cli_say(c, "%s has %s, until %s; %s\n  %s", f->name,
 			     e->plan.verdict == KITH_PLAN_POOLED ? "its pool's certificate" : "a newer certificate",
 			     end, e->changes_keys_or_seeds ? "it took the keys and seeds" : "nothing changed", hint);
+	else if (is_done && !is_changed)
+		kith_cli_say(c, "%s is already a member until %s; nothing changed", f->name, end);
 	else if (is_done)
-		kith_cli_say(c, "%s has taken the ticket, and is a member until %s", f->name, end);
+		kith_cli_say(c, "%s has taken the %s, and is a member until %s", f->name,
+			     e->in.offered.file->has_ticket ? "ticket" : "file", end);
 	if (c->json) {
 		kith_answer_init(&an, true);
 		kith_answer_text(&an, "cluster", f->cluster);
@@ -106,12 +116,15 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 		kith_answer_text(&an, "config_file",
 				 !is_done && in->config_path[0] != '\0' ? in->config_path : NULL);
 		kith_answer_text(&an, "next", is_done ? NULL : start);
+		kith_write_key_bool(&an.w, "changed", is_changed);
 		return kith_answer_print(&an, c);
 	}
 	if (is_done)
 		return KITH_EXIT_YES;
 	kith_cli_say(c, "this host is %s in cluster %s", f->name, f->cluster);
-	kith_cli_say(c, "  %s  identity, epoch and cluster.join written", in->state_dir);
+	kith_cli_say(c, "  %s  %s", in->state_dir,
+		     e->changes_file || e->completes ? "identity, epoch and cluster.join written"
+						     : "already has this file; not changed");
 	kith_install_say(in, c);
 	if (f->seed_count == 0)
 		kith_cli_say(c,
@@ -262,7 +275,8 @@ const struct kith_verb kith_verb_join = {
 	.synopsis = "install an identity file, or contact seeds",
 	.help = "With FILE (- for standard input), verifies an identity file or ticket and\n"
 		"installs it in the state directory. kithd must be stopped, unless a host that\n"
-		"joined with a ticket takes another ticket. An older file changes nothing.\n"
+		"joined with a ticket takes another ticket. The installed file or an older one\n"
+		"changes nothing, and succeeds.\n"
 		"With ADDR, an address or host name with an optional :port, the running kithd\n"
 		"contacts that seed. Exits with 6 if no seed answers.\n"
 		"An argument is a FILE if it contains a slash, ends in .join or exists as a file.",
