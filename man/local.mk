@@ -9,6 +9,7 @@ dist_man_MANS += \
 	%D%/kith-client.3 \
 	%D%/kith-view.3 \
 	%D%/kith-consul.7 \
+	%D%/kith-containers.7 \
 	%D%/kith-dns.7 \
 	%D%/kith-events.7 \
 	%D%/kith-experiments.7 \

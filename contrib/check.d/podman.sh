@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Builds the Containerfile with podman and crun, and runs the image as kith-install(7) shows. A root
+# Builds the Containerfile with podman and crun, and runs the image as kith-containers(7) shows. A root
 # from debootstrap stands in for the base image, so no registry is asked. The containers get the
 # private network of this test as their host's network.
 #

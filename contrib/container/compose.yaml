@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-# Three members that find each other by the name of their service; see kith-install(7).
+# Three members that find each other by the name of their service; see kith-containers(7).
 services:
   member:
     build:
