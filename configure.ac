@@ -129,6 +129,8 @@ AC_SUBST([PTHREAD_LIBS])
 KITH_NEED_END
 
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
+dnl cmocka 2 deprecates assertions that have no successor in 1.1. Version 2.0.1 misspells the switch.
+CMOCKA_CFLAGS="$CMOCKA_CFLAGS -DCMOCKA_DISABLE_DEPRECATION_WARNINGS -DCMOCKA_DISABLE_DEPRECTATION_WARNINGS"
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 
 dnl ---- libtool: late, for its many questions; a missing library is told within a second

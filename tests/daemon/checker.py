@@ -130,6 +130,8 @@ def a_trusted_certificate_needs_no_root(stack):
 def the_hashed_directory_is_trusted_beside_the_bundle(stack):
     if not os.path.exists("/etc/debian_version"):
         raise Skip("only Debian's libcurl is known to use /etc/ssl/certs")
+    if re.search(r"libcurl\S* => /(?!(usr/)?lib/)", subprocess.getoutput(f"ldd '{PROGRAM}'")):
+        raise Skip("by design: this build has its own libcurl, with other default certificates")
     if subprocess.run(["unshare", "-rm", "true"], capture_output=True).returncode != 0:
         raise Skip("no mount namespace can be made")
     bundled, hashed = (serve(sends(EMPTY), certify(name)) for name in ("bundled", "hashed"))

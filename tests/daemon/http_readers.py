@@ -62,7 +62,7 @@ class Daemon(http_lib.Daemon):
         paths = "".join(f"{kind}_temp_path {kind};"
                         for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.home / "nginx.conf").write_text(f"""daemon off; master_process off; pid pid; events {{}}
-            error_log stderr;
+            error_log stderr; user root;
             http {{ access_log off; {paths} server {{ listen 127.0.0.1:{port}; {locations} }} }}""")
         self.spawn("nginx", "-p", self.home, "-c", "nginx.conf", "-e", "stderr")
         until((self.home / "pid").exists)

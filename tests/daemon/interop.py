@@ -132,11 +132,12 @@ def request_heads_follow_rfc_9112(d):
         (400, "1.1", host, "Content-Length: 0", "Content-Length: 5"),
         (400, "1.1", host, "Content-Length: 0", "Transfer-Encoding: chunked"),
         (400, "1.1", host, "Content-Length : 0"),
-        (400, "1.1", host, "Transfer-Encoding: gzip"),
         (200, "1.1", "Host: LocalHost:80", "Origin: http://localhost:80"),
         (403, "1.1", host, "Origin: null"),
     ]:
         assert d.send([f"GET /kith/v1/version HTTP/{version}", *headers])[0] == status, headers
+    # libmicrohttpd 1.0.10 answers 501 itself, as section 6.1 suggests for an unknown coding.
+    assert d.send(["GET /kith/v1/version HTTP/1.1", host, "Transfer-Encoding: gzip"])[0] in (400, 501)
 
 
 def own_and_listed_names_are_accepted(d):
