@@ -203,7 +203,7 @@ static void drain_all(struct cluster *c, uint16_t tag_bytes)
 	process_tick(&c->nodes[OWNER]);
 }
 
-static void stop(struct cluster *c)
+static void halt(struct cluster *c)
 {
 	assert_int_equal(cluster_announce_restart(c, OWNER, 30), 0);
 	cluster_wait_event(c, OWNER, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S + MS);
@@ -224,7 +224,7 @@ static void stop_after_a_drain(uint32_t hosts, uint32_t count, bool is_lost, uin
 	change(c, drained);
 	cluster_run(c, is_lost ? 5 * MS : 0);
 	cluster_mute(c, OWNER, false);
-	stop(c);
+	halt(c);
 	await(c, drained, 1 * S);
 
 	/* The members' limit is still used up, while the next process starts with a full budget. */
@@ -251,7 +251,7 @@ static void a_stop_loses_no_part_of_a_large_drain(void **state)
 	(void)state;
 	cluster_run(c, 30 * S);
 	drain_all(c, 750);
-	stop(c);
+	halt(c);
 	await(c, (struct wish){0, JOBS, DRAINED, 1}, 3 * S);
 	cluster_free(&c);
 }
@@ -287,7 +287,7 @@ static void drain_across(const struct far_link *link, bool stops)
 	cluster_run(c, 30 * S);
 	drain_all(c, 300);
 	if (stops)
-		stop(c);
+		halt(c);
 	await(c, (struct wish){0, JOBS, DRAINED, 1}, link->within_ms * MS);
 	cluster_free(&c);
 }
