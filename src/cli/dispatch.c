@@ -41,8 +41,7 @@ static enum kith_exit apply(struct kith_cli *c, const struct kith_args *a)
 	c->plain |= kith_args_has(a, "plain");
 	c->quiet |= kith_args_has(a, "quiet");
 	c->verbose |= kith_args_has(a, "verbose");
-	c->socket = socket != NULL ? socket
-				   : kith_exchange_socket(c->socket_buf, sizeof(c->socket_buf));
+	c->socket = socket != NULL ? socket : kith_default_socket_init(&c->default_socket);
 	c->passphrase = kith_args_get(a, "passphrase");
 	if (color == NULL || strcmp(color, "auto") == 0)
 		c->color = auto_color(c->out);

@@ -47,7 +47,7 @@ static int try_change(struct kith_client *c, const char *command, const struct k
 {
 	struct kith_exchange x;
 	struct kith_reply reply;
-	int rc = kith_exchange_open(&x, c->socket, deadline_ms);
+	int rc = kith_exchange_open(&x, kith_client_socket(c), deadline_ms);
 
 	kith_reply_init(&reply);
 	c->outcome = KITH_CLIENT_NOT_SENT;

@@ -14,12 +14,12 @@
 int kith_client_new(struct kith_client **c, const char *socket)
 {
 	struct kith_client *new = c != NULL ? calloc(1, sizeof(*new)) : NULL;
-	char path[KITH_SOCKET_PATH_MAX];
 
 	if (new == NULL)
 		return c != NULL ? KITH_ENOMEM : KITH_EINVAL;
-	new->socket = strdup(socket != NULL ? socket : kith_exchange_socket(path, sizeof(path)));
-	if (new->socket == NULL) {
+	if (socket == NULL) {
+		kith_default_socket_init(&new->default_socket);
+	} else if ((new->socket = strdup(socket)) == NULL) {
 		free(new);
 		return KITH_ENOMEM;
 	}
@@ -51,6 +51,11 @@ void kith_client_enter(struct kith_client *c)
 {
 	c->why[0] = '\0';
 	kith_fork_enter(c);
+}
+
+const char *kith_client_socket(struct kith_client *c)
+{
+	return c->socket != NULL ? c->socket : kith_default_socket_find(&c->default_socket);
 }
 
 int64_t kith_client_until(int timeout_ms)
@@ -110,7 +115,7 @@ static void unreachable(struct kith_client *c, int error)
 			  : error == ECONNREFUSED ? "connection refused; is kithd running?"
 						  : strerror(error);
 
-	snprintf(c->why, sizeof(c->why), "cannot reach kithd at %s: %s%s", c->socket, why,
+	snprintf(c->why, sizeof(c->why), "cannot reach kithd at %s: %s%s", kith_client_socket(c), why,
 		 error == EACCES ? "; list a group of this user in control.read-group, or to register in "
 				   "control.app-group"
 				 : "");
@@ -128,7 +133,7 @@ int kith_client_fail(struct kith_client *c, const struct kith_exchange *x, struc
 		unreachable(c, x->system);
 		break;
 	case KITH_ETIMEOUT:
-		snprintf(c->why, sizeof(c->why), "timed out waiting for kithd at %s", c->socket);
+		snprintf(c->why, sizeof(c->why), "timed out waiting for kithd at %s", kith_client_socket(c));
 		break;
 	case KITH_ENOMEM:
 		snprintf(c->why, sizeof(c->why), "out of memory");
@@ -138,7 +143,7 @@ int kith_client_fail(struct kith_client *c, const struct kith_exchange *x, struc
 		break;
 	default:
 		snprintf(c->why, sizeof(c->why), "invalid answer from %s; is it kithd's socket?",
-			 c->socket);
+			 kith_client_socket(c));
 		break;
 	}
 	return rc;

@@ -17,7 +17,8 @@
 #include <sys/types.h>
 
 struct kith_client {
-	char *socket;       /* owned */
+	char *socket;       /* owned; NULL: the default */
+	struct kith_default_socket default_socket;
 	pid_t pid;          /* a child has the parent's descriptors, but not its services */
 	char why[KITH_WHY_SIZE];
 	enum kith_client_outcome outcome;
@@ -38,6 +39,8 @@ struct kith_client {
 
 /* To be called first by each public call: after a fork() the child begins anew. */
 void kith_client_enter(struct kith_client *c);
+/* Returns the path for a new connection. */
+const char *kith_client_socket(struct kith_client *c);
 /* Takes down why it failed; returns the error that the program gets. `reply` may be NULL. */
 int kith_client_fail(struct kith_client *c, const struct kith_exchange *x, struct kith_reply *reply,
 		     int rc);

@@ -110,7 +110,7 @@ static int read_pages(struct kith_client *c, struct download *d, struct kith_top
 int kith_client_download(struct kith_client *c, struct kith_topic *t, int64_t deadline_ms)
 {
 	struct download d = {0};
-	int rc = kith_exchange_open(&d.x, c->socket, deadline_ms);
+	int rc = kith_exchange_open(&d.x, kith_client_socket(c), deadline_ms);
 
 	t->source = KITH_SOURCE_DOWNLOAD;
 	t->download_ms = 0;

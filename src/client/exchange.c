@@ -63,26 +63,36 @@ static bool join(char *out, size_t size, const char *a, const char *b)
 	return len > 0 && (size_t)len < size;
 }
 
-/* Where a user's own kithd has its socket, if one is there. */
 static bool own_socket(char *out, size_t size)
 {
 	const char *run = getenv("XDG_RUNTIME_DIR"), *home = getenv("HOME");
 
-	if (run != NULL && *run == '/' && join(out, size, run, "/kith/kithd.sock"))
-		return access(out, F_OK) == 0;
-	return home != NULL && *home == '/' &&
-	       join(out, size, home, "/.local/state/kith/kithd.sock") && access(out, F_OK) == 0;
+	return (run != NULL && *run == '/' && join(out, size, run, "/kith/kithd.sock")) ||
+	       (home != NULL && *home == '/' &&
+		join(out, size, home, "/.local/state/kith/kithd.sock"));
 }
 
-const char *kith_exchange_socket(char *out, size_t size)
+const char *kith_default_socket_init(struct kith_default_socket *s)
 {
 	const char *given = getenv("KITH_SOCKET");
 
-	if (given != NULL && *given != '\0' && join(out, size, given, ""))
-		return out;
-	if (geteuid() == 0 || !own_socket(out, size))
-		snprintf(out, size, "%s", KITH_RUN_DIR "/kithd.sock");
-	return out;
+	*s = (struct kith_default_socket){.is_found = false};
+	if (given != NULL && *given != '\0' && join(s->path, sizeof(s->path), given, ""))
+		return s->path;
+	snprintf(s->path, sizeof(s->path), "%s", KITH_RUN_DIR "/kithd.sock");
+	if (geteuid() == 0 || !own_socket(s->own, sizeof(s->own)))
+		s->own[0] = '\0';
+	return kith_default_socket_find(s);
+}
+
+const char *kith_default_socket_find(struct kith_default_socket *s)
+{
+	if (s->is_found || s->own[0] == '\0')
+		return s->path;
+	if (access(s->own, F_OK) == 0)
+		memcpy(s->path, s->own, sizeof(s->path));
+	s->is_found = access(s->path, F_OK) == 0;
+	return s->path;
 }
 
 /* --- connecting ------------------------------------------------------------------------------ */

@@ -36,8 +36,18 @@ struct kith_exchange {
 	int system;          /* errno of what failed last; 0: kithd hung up */
 };
 
-/* Where kithd is if nothing else is said: KITH_SOCKET, a user's own one, the system's. Returns out. */
-const char *kith_exchange_socket(char *out, size_t size);
+/* The socket of a caller that names none: KITH_SOCKET, the user's own, or the system's. */
+struct kith_default_socket {
+	char path[KITH_SOCKET_PATH_MAX];
+	char own[KITH_SOCKET_PATH_MAX]; /* empty for root, and with KITH_SOCKET */
+	bool is_found;
+};
+
+/* Reads the environment, and returns the result of kith_default_socket_find(). */
+const char *kith_default_socket_init(struct kith_default_socket *s);
+/* Returns s->path. Call it for each connection, because kithd may start after its client. The first
+ * socket that exists is final, so that a restart of kithd moves no client to another cluster. */
+const char *kith_default_socket_find(struct kith_default_socket *s);
 /* Connects and shakes hands. KITH_EINVAL: the path is longer than a socket's can be; KITH_EUNREACHABLE;
  * KITH_ETIMEOUT; KITH_EMALFORMED, KITH_ETOOBIG: no answer that we understand; KITH_EREFUSED. Close it in
  * any case. */

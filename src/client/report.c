@@ -52,7 +52,7 @@ int kith_client_report(struct kith_client *c, const struct kith_client_service *
 	deadline_ms = kith_earlier_ms(kith_client_until(timeout_ms), limit_ms);
 	kith_client_offer_all(c, deadline_ms);
 	write_report(&body, instance, succeeded);
-	rc = kith_exchange_open(&x, c->socket, deadline_ms);
+	rc = kith_exchange_open(&x, kith_client_socket(c), deadline_ms);
 	if (rc == 0)
 		rc = kith_exchange_call(&x, "kith.report", &body, &reply, deadline_ms);
 	if (rc == KITH_ETIMEOUT)

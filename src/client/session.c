@@ -238,8 +238,8 @@ static int connect_session(struct kith_client *c, int64_t deadline_ms)
 	struct kith_client_session *s = &c->session;
 	const int64_t now_ms = kith_now_ms();
 	const bool may_wait = deadline_ms > now_ms;
-	const int rc = may_wait ? kith_exchange_open(&s->x, c->socket, deadline_ms)
-				: kith_exchange_begin(&s->x, c->socket, 0);
+	const int rc = may_wait ? kith_exchange_open(&s->x, kith_client_socket(c), deadline_ms)
+				: kith_exchange_begin(&s->x, kith_client_socket(c), 0);
 
 	s->is_open = true;
 	s->refused_until_ms = 0;
@@ -333,7 +333,7 @@ static void release_restored(struct kith_client *c)
 {
 	struct kith_exchange x;
 	struct kith_buf body;
-	int rc = kith_exchange_begin(&x, c->socket, 0);
+	int rc = kith_exchange_begin(&x, kith_client_socket(c), 0);
 
 	for (const struct kith_registration *o = c->session.all; o != NULL && rc == 0;
 	     o = o->next) {

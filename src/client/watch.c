@@ -50,7 +50,7 @@ static void fail(struct kith_client *c, int rc)
 static void dial(struct kith_client *c, int64_t deadline_ms)
 {
 	struct kith_client_watch *w = &c->watch;
-	const int rc = kith_exchange_begin(&w->x, c->socket, deadline_ms);
+	const int rc = kith_exchange_begin(&w->x, kith_client_socket(c), deadline_ms);
 
 	if (rc != 0 || !kith_wake_follow(&c->wake, w->x.fd)) {
 		fail(c, rc != 0 ? rc : KITH_ENOMEM);

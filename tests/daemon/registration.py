@@ -5,6 +5,7 @@
 import contextlib
 import json
 import os
+import re
 import resource
 import signal
 import socket
@@ -111,6 +112,22 @@ class Host(contextlib.ExitStack):
 
 def invalid_arguments_are_errors(h):
     h.program(0, verb="misuse")
+
+
+def clients_find_their_users_kithd_when_it_starts_later(h):
+    user = ["unshare", "--map-user=1000", "env", "-u", "KITH_SOCKET", f"XDG_RUNTIME_DIR={os.getcwd()}"]
+    if subprocess.run([*user, "true"], capture_output=True).returncode != 0:
+        raise Skip("no user namespace can be made")
+    if any(map(os.path.exists, re.findall(rb"/[!-~]+/kithd.sock", LIBRARY.read_bytes()))):
+        raise Skip("this machine runs a kithd of its own")
+    program = h.program(0, "cannot reach", "look", user)
+    run = h.spawn(*user, "sh", "-c", 'exec "$0" run --service early:2 sleep 99 2>&1', BUILD / "kith")
+    assert "cannot reach" in run.stdout.readline()
+    os.symlink(".", "kith")
+    assert program("register", 1) == "ok"
+    until(lambda: sorted(ports()) == [1, 2])
+    os.remove("kith")
+    assert f"{os.getcwd()}/kith/kithd.sock" in program("event")
 
 
 def successors_follow_in_order(h):
@@ -324,6 +341,7 @@ def one_user_has_room_for_its_workers(h):
 
 
 TESTS = [
+    clients_find_their_users_kithd_when_it_starts_later,
     invalid_arguments_are_errors, successors_follow_in_order, idle_programs_outlast_restarts,
     programs_in_containers_outlast_restarts, freeing_deregisters_despite_a_child_and_a_frozen_kithd,
     freeing_deregisters_while_kithd_is_down, calls_without_time_complete_a_registration,

@@ -174,7 +174,7 @@ static enum kith_exit reach_daemon(struct kith_cli *c)
 	struct kith_caller k;
 	enum kith_exit got;
 
-	c->socket = kith_exchange_socket(c->socket_buf, sizeof(c->socket_buf));
+	c->socket = kith_default_socket_init(&c->default_socket);
 	got = kith_caller_open(&k, c);
 	kith_caller_close(&k);
 	return got;

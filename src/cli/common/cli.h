@@ -11,6 +11,7 @@
 #ifndef KITH_CLI_CLI_H
 #define KITH_CLI_CLI_H
 
+#include "client/exchange.h"
 #include "query/codec/calls.h"
 
 #include <kith/types.h>
@@ -44,6 +45,7 @@ struct kith_cli {
 	const char *program;   /* argv[0], to find kithd beside it; borrowed */
 	const char *socket;    /* path of kithd's socket; borrowed, or socket_buf */
 	char socket_buf[256];
+	struct kith_default_socket default_socket; /* empty with --socket */
 	struct kith_ssh *via;  /* the session through which calls reach kithd; borrowed; or NULL */
 	const char *passphrase; /* file with that of the authority, "-": standard input; or NULL */
 	const char *idempotency_key; /* borrowed; or NULL */

@@ -321,9 +321,16 @@ static enum kith_exit open_remote(struct kith_caller *k, struct kith_cli *c)
 	return got == KITH_EXIT_YES && c->idempotency_key != NULL ? send_key(k) : got;
 }
 
+static const char *find_socket(struct kith_cli *c)
+{
+	if (strcmp(c->socket, c->default_socket.path) == 0)
+		c->socket = kith_default_socket_find(&c->default_socket);
+	return c->socket;
+}
+
 static enum kith_exit open_socket(struct kith_caller *k, struct kith_cli *c)
 {
-	const int rc = kith_exchange_open(&k->x, c->socket, kith_now_ms() + c->timeout_ms);
+	const int rc = kith_exchange_open(&k->x, find_socket(c), kith_now_ms() + c->timeout_ms);
 
 	k->cli = c;
 	k->is_watching = false;

@@ -51,8 +51,8 @@ static int answer(void *ctx, struct kith_bytes bytes, struct kith_buf *reply)
 	size_t used;
 	int fd = -1;
 
-	if (run->socket == run->socket_buf) /* the default changes when a user's kithd starts */
-		c.socket = kith_exchange_socket(c.socket_buf, sizeof(c.socket_buf));
+	if (run->socket == run->default_socket.path) /* a step may start the user's kithd */
+		c.socket = kith_default_socket_init(&c.default_socket);
 	kith_reply_init(&request);
 	if (bytes.len > 0) /* a bad request names no step */
 		(void)!kith_reply_feed(&request, bytes.p, bytes.len, &used);

@@ -14,13 +14,13 @@
 
 static void the_environment_names_the_socket(void **state)
 {
-	char out[256];
+	struct kith_default_socket s;
 
 	(void)state;
 	setenv("KITH_SOCKET", "/x/y.sock", 1);
-	assert_string_equal(kith_exchange_socket(out, sizeof(out)), "/x/y.sock");
+	assert_string_equal(kith_default_socket_init(&s), "/x/y.sock");
 	setenv("KITH_SOCKET", "", 1);
-	assert_non_null(strstr(kith_exchange_socket(out, sizeof(out)), "/kithd.sock"));
+	assert_non_null(strstr(kith_default_socket_init(&s), "/kithd.sock"));
 }
 
 /* {"Seq":1,"Error":""} and the body {"n":7} */
