@@ -69,10 +69,9 @@ def children_of(parent):
     return [int(pid) for pid in os.listdir("/proc") if pid.isdigit() and stat(pid)[1] == parent]
 
 
-def start(*words):
+def start(*words, detach=os.setpgrp):
     with open("err", "a") as err:
-        return subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=err, stderr=err,
-                                preexec_fn=os.setpgrp)
+        return subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=err, stderr=err, preexec_fn=detach)
 
 
 def stop(process, number=SIGTERM):
@@ -198,6 +197,36 @@ def a_drain_waits_for_a_restart_of_kithd(d):
     d.start()
     d.shows("drained")
     assert not signals_of("a") and stop(run) == 7
+
+
+def a_kithd_that_left_delays_a_stop_less_than_an_engine_waits(d):
+    run = start(*RUN, "./probe", "a")
+    pid_of("a")
+    d.shows("passing")
+    d.kith("leave")
+    run.terminate()
+    assert run.wait(8) == 7
+
+
+def a_signal_to_the_group_arrives_once_and_after_the_drain(d):
+    run = start(*RUN, "--grace=1h", "--kill-after=10ms", "./probe", "a", "stubborn", detach=os.setsid)
+    pid_of("a")
+    d.shows("passing")
+    os.killpg(run.pid, SIGTERM)
+    d.shows("drained")
+    os.killpg(run.pid, signal.SIGRTMIN)  # two of these are never merged
+    run.send_signal(signal.SIGRTMAX)
+    until(lambda: signal.SIGRTMAX in signals_of("a"))
+    assert signals_of("a") == [signal.SIGRTMIN, signal.SIGRTMAX]
+    os.killpg(run.pid, SIGKILL)
+    until(lambda: not lives("a"))
+
+
+def the_program_gets_what_systemd_gave_to_kith(d):
+    for pid in "$$", "1":
+        manager = f'LISTEN_PID={pid} WATCHDOG_PID={pid} NOTIFY_SOCKET=n exec "$@" 3<probe'
+        program = f'test "$LISTEN_PID $WATCHDOG_PID $NOTIFY_SOCKET" = "{pid} {pid} n" && cmp probe <&3'
+        assert start("sh", "-c", manager, "-", *RUN, "sh", "-c", program).wait(PATIENCE_S) == 0
 
 
 def leftovers_end_however_the_run_ends(d):
@@ -364,6 +393,8 @@ def a_script_ends_with_a_killed_handler(d):
 
 CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drains_first,
          a_drain_waits_for_a_restart_of_kithd, a_slow_log_filter_and_a_brief_job_finish,
+         a_kithd_that_left_delays_a_stop_less_than_an_engine_waits,
+         a_signal_to_the_group_arrives_once_and_after_the_drain, the_program_gets_what_systemd_gave_to_kith,
          a_program_that_outlives_sigquit_returns, so_does_a_udp_server,
          a_process_that_survives_sigkill_is_reported, leftovers_end_however_the_run_ends,
          the_service_ends_before_its_leftovers_and_a_server_keeps_its_workers,

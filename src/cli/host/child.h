@@ -5,7 +5,7 @@
  *	start -> poll `link`, and update -> end, or release -> wait
  *
  * The program runs below a keeper process (keeper.h), which ends it and its descendants even if
- * kith is killed. It shares kith's process group, and so the terminal.
+ * kith is killed. A script shares kith's process group; a program does so only on a terminal.
  */
 #ifndef KITH_CLI_CHILD_H
 #define KITH_CLI_CHILD_H

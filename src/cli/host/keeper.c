@@ -228,6 +228,18 @@ static void end_all(struct keeper *k)
 	}
 }
 
+/* A signal to kith's group would reach the program before the drain, and again after it. The keeper
+ * leaves too, so that it can clean up after a SIGKILL. A terminal serves only one group. */
+static void leave_group_unless_on_terminal(void)
+{
+	const int terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (terminal >= 0)
+		close(terminal);
+	else
+		setpgid(0, 0);
+}
+
 void kith_keeper_run(const struct kith_program *program, int link)
 {
 	struct keeper k = {.program = program, .link = link, .kith = getppid()};
@@ -237,6 +249,8 @@ void kith_keeper_run(const struct kith_program *program, int link)
 	kith_signals_fill(&all);
 	prctl(PR_SET_NAME, "kith-keeper");
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	if (program->script == NULL)
+		leave_group_unless_on_terminal();
 	k.signals = kith_signals_open(&all);
 	k.pid = k.signals >= 0 ? start(program) : -errno;
 	if (program->output > 0)

@@ -2,8 +2,8 @@
 /*
  * cli/host/keeper.h: the process between kith and a program; see child.h for kith's side.
  *
- * The keeper is a child subreaper, so everything that the program starts stays below it. The
- * program therefore needs no process group of its own, which would cost it the terminal.
+ * The keeper is a child subreaper, so everything that the program starts stays below it, in any
+ * process group.
  *
  *	keeper to kith   an int: the program's pid, or a negative errno
  *	                 an int: the program's status, once it has exited

@@ -17,13 +17,14 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 enum {
 	TIMEOUT_MS = 2000,  /* of a question to kithd: signals wait meanwhile */
 	KILL_AFTER_MS = 10000,
-	RESTART_MS = 10000, /* a drain waits so long for a kithd that has gone */
+	RESTART_MS = 3000,  /* a drain waits at least so long for a kithd that has gone */
 	QUIT_MS = 5000,     /* a program that still serves so long after SIGQUIT is not stopping */
 	RETRY_MS = 250,     /* when kithd is not there: so long, and twice as long each time */
 	RETRY_MAX_MS = 5000
@@ -273,11 +274,13 @@ static void take_stop(struct run *run, const struct kith_signal *s)
 {
 	const bool is_first = run->stop == 0, has_received = kith_child_has_received(&run->child, s);
 	const bool is_repeated = run->stop == s->number && run->stop_ms == INT64_MAX;
+	/* kithd may have left for good, and a container engine allows only ten seconds for the stop. */
+	const int64_t wait_ms = run->grace_ms > RESTART_MS ? run->grace_ms : RESTART_MS;
 
 	run->try_ms = run->stop_ms = kith_now_ms();
 	run->drain_until_ms = 0;
 	if (is_first && run->was_registered)
-		run->drain_until_ms = (run->is_registered ? kith_now_ms() : run->lost_ms) + RESTART_MS;
+		run->drain_until_ms = (run->is_registered ? kith_now_ms() : run->lost_ms) + wait_ms;
 	run->stop = s->number;
 	if (has_received) {
 		note_stop_sent(run);
@@ -363,6 +366,23 @@ static void loop(struct run *run)
 	}
 }
 
+/* A program ignores systemd's sockets and watchdog unless these variables name its own process. */
+static bool take_over_variables(const void *kith_pid)
+{
+	static const char *const names[] = {"LISTEN_PID", "WATCHDOG_PID"};
+	char own[16];
+
+	snprintf(own, sizeof(own), "%d", (int)getpid());
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		const char *named = getenv(names[i]);
+
+		if (named != NULL && strtol(named, NULL, 10) == *(const pid_t *)kith_pid &&
+		    setenv(names[i], own, 1) != 0)
+			return false;
+	}
+	return unsetenv("LISTEN_PIDFDID") == 0; /* optional, and it would name kith too */
+}
+
 static enum kith_exit start(struct run *run)
 {
 	sigset_t all;
@@ -384,9 +404,13 @@ static enum kith_exit start(struct run *run)
 
 static enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a)
 {
+	const pid_t pid = getpid();
 	struct run run = {.c = c,
 			  .args = a,
-			  .program = {.argv = a->operands, .kill_after_ms = KILL_AFTER_MS},
+			  .program = {.argv = a->operands,
+				      .kill_after_ms = KILL_AFTER_MS,
+				      .prepare = take_over_variables,
+				      .ctx = &pid},
 			  .k = {.x = {.fd = -1}},
 			  .retry_ms = RETRY_MS,
 			  .stop_ms = INT64_MAX,
