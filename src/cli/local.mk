@@ -109,6 +109,8 @@ libkith_cli_la_SOURCES = \
 	%D%/host/channels.h \
 	%D%/host/child.c \
 	%D%/host/child.h \
+	%D%/host/companion.c \
+	%D%/host/companion.h \
 	%D%/host/descendants.c \
 	%D%/host/descendants.h \
 	%D%/host/keeper.c \

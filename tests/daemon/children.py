@@ -229,6 +229,34 @@ def the_program_gets_what_systemd_gave_to_kith(d):
         assert start("sh", "-c", manager, "-", *RUN, "sh", "-c", program).wait(PATIENCE_S) == 0
 
 
+def start_runs_kithd_as_long_as_the_program(d):
+    user = ["unshare", "--map-user=1000", "env", "-u", "KITH_SOCKET"]
+    if subprocess.run([*user, "true"], capture_output=True).returncode != 0:
+        return " # SKIP no user namespace can be made"
+    seed = json.loads(d.kith("--json", "members"))["members"][0]["addrs"][0]
+    pathlib.Path("ticket").touch(0o600)
+    pathlib.Path("ticket").write_text(d.kith("-q", "ticket", "-a", "test.authority"))
+
+    def replica(name, ticket="ticket"):
+        places = [f"XDG_{kind}={d.home}/{name}" for kind in ("RUNTIME_DIR", "STATE_HOME", "CONFIG_HOME")]
+        return start(*user, *places, f"KITHD_NODE_NAME={name}", f"KITHD_CLUSTER_SEED={seed}",
+                     "KITHD_NETWORK_LISTEN=127.0.0.9:0", "KITHD_DNS_LISTEN=127.0.0.9:0",
+                     *RUN, "--start", ticket, "./probe", name)
+
+    for name, status, end in (("stopped", 7, lambda: run.terminate()),
+                              ("killed", -SIGKILL, lambda: run.kill()),
+                              ("alone", 3, lambda: d.kith("-s", "alone/kith/kithd.sock", "leave"))):
+        run = replica(name)
+        pid_of(name)
+        d.kith("wait", f"service web==1 where node={name}")
+        end()
+        assert run.wait(PATIENCE_S) == status
+        d.kith("wait", f"member {name} left")
+        assert signals_of(name) == [SIGTERM]
+    assert "cannot reach" not in text("err") and "left processes" not in text("err")
+    assert replica("refused", "missing").wait(PATIENCE_S) == 3
+
+
 def leftovers_end_however_the_run_ends(d):
     for way, status in ("stop", 143), ("crash", 137), ("kill", -SIGKILL):
         names = [way + kind for kind in ("-server", "-daemon", "-stubborn")]
@@ -393,7 +421,7 @@ def a_script_ends_with_a_killed_handler(d):
 
 CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drains_first,
          a_drain_waits_for_a_restart_of_kithd, a_slow_log_filter_and_a_brief_job_finish,
-         a_kithd_that_left_delays_a_stop_less_than_an_engine_waits,
+         a_kithd_that_left_delays_a_stop_less_than_an_engine_waits, start_runs_kithd_as_long_as_the_program,
          a_signal_to_the_group_arrives_once_and_after_the_drain, the_program_gets_what_systemd_gave_to_kith,
          a_program_that_outlives_sigquit_returns, so_does_a_udp_server,
          a_process_that_survives_sigkill_is_reported, leftovers_end_however_the_run_ends,

@@ -253,13 +253,13 @@ void kith_keeper_run(const struct kith_program *program, int link)
 		leave_group_unless_on_terminal();
 	k.signals = kith_signals_open(&all);
 	k.pid = k.signals >= 0 ? start(program) : -errno;
-	if (program->output > 0)
+	if (program->output > STDERR_FILENO)
 		close(program->output);
 	report(&k, k.pid);
 	if (k.pid > 0 && serve(&k))
 		end_all(&k);
 	/* This comes last, because standard error may block. */
-	if (k.has_ended_leftover && program->script == NULL)
+	if (k.has_ended_leftover && program->script == NULL && !program->has_helpers)
 		dprintf(STDERR_FILENO,
 			"kith: %s left processes running, which were signalled to end\n"
 			"      keep a server in the foreground: turn its daemon mode off, "

@@ -31,6 +31,7 @@ struct kith_program {
 
 	int input, output;     /* 0 keeps kith's; output replaces standard error too */
 	int64_t kill_after_ms; /* from SIGTERM to SIGKILL */
+	bool has_helpers;      /* they may outlive it, which deserves no warning */
 	/* Runs in the new process, and returns false with errno. May be NULL. */
 	bool (*prepare)(const void *ctx);
 	const void *ctx;

@@ -10,6 +10,7 @@
 
 #include "cli/rpc/ask.h"
 #include "cli/host/child.h"
+#include "cli/host/companion.h"
 #include "cli/rpc/change.h"
 #include "cli/rpc/define.h"
 #include "cli/rpc/ready.h"
@@ -36,6 +37,7 @@ static const struct kith_flag kith_run_flags[] = {
 	{"ready-tcp", 0, NULL, "register once the port accepts a connection"},
 	{"grace", 'g', "DUR", "delay between the drain and the signal (default 0s)"},
 	{"kill-after", 0, "DUR", "time for leftover processes to exit (default 10s)"},
+	{"start", 0, "FILE", "also run kithd, as kith start FILE does"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -49,10 +51,11 @@ struct run {
 	struct kith_ready ready;
 	struct kith_program program;
 	struct kith_child child;
+	struct kith_child daemon;    /* of --start */
 	int signals;
 	struct kith_caller k;        /* open while it is registered */
 	bool is_registered, was_registered;
-	bool is_refused;             /* at its first try: the command is ended */
+	bool is_refused;             /* at its first try, or `daemon` has exited: the command is ended */
 	int64_t try_ms, retry_ms;    /* when it is tried again; how long after that */
 	int stop;                    /* the signal that ends it, once it came; sent at: */
 	int64_t stop_ms;             /* INT64_MAX: it is sent */
@@ -150,6 +153,11 @@ static void try_to_enroll(struct run *run)
 		kith_child_end(&run->child);
 		return;
 	}
+	if (run->daemon.link >= 0 && got == KITH_EXIT_UNREACHABLE) { /* it is still starting */
+		run->c->failure = (struct kith_failure){.exit = KITH_EXIT_YES};
+		run->try_ms = kith_now_ms() + RETRY_MS;
+		return;
+	}
 	tell(run);
 	run->try_ms = kith_now_ms() + run->retry_ms;
 	run->retry_ms = 2 * run->retry_ms < RETRY_MAX_MS ? 2 * run->retry_ms : RETRY_MAX_MS;
@@ -162,7 +170,7 @@ static void lose(struct run *run)
 	run->is_registered = false;
 	run->try_ms = kith_now_ms() + RETRY_MS;
 	run->lost_ms = kith_now_ms();
-	if (run->stop != 0)
+	if (run->stop != 0 || kith_args_has(run->args, "start"))
 		return;
 	kith_cli_say(run->c,
 		     "kith: lost the connection to kithd; %s will be registered again when kithd is back",
@@ -279,7 +287,7 @@ static void take_stop(struct run *run, const struct kith_signal *s)
 
 	run->try_ms = run->stop_ms = kith_now_ms();
 	run->drain_until_ms = 0;
-	if (is_first && run->was_registered)
+	if (is_first && run->was_registered && !run->is_refused)
 		run->drain_until_ms = (run->is_registered ? kith_now_ms() : run->lost_ms) + wait_ms;
 	run->stop = s->number;
 	if (has_received) {
@@ -315,6 +323,16 @@ static void resume(struct run *run)
 	run->stop = 0;
 }
 
+/* No client would find the program again, so its supervisor must see an exit. */
+static void end_without_daemon(struct run *run)
+{
+	kith_cli_fail(run->c, KITH_EXIT_UNREACHABLE, "daemon_gone", "see its messages above",
+		      "kithd exited with status %d, so %s was stopped", run->daemon.status,
+		      run->program.argv[0]);
+	run->is_refused = true;
+	kith_child_end(&run->child);
+}
+
 /* Does the work that is due, and returns the time for the next call. */
 static int64_t step(struct run *run)
 {
@@ -328,6 +346,8 @@ static int64_t step(struct run *run)
 	}
 	if (kith_now_ms() >= run->resume_ms)
 		resume(run);
+	if (run->daemon.has_exited && run->stop == 0 && !run->is_refused)
+		end_without_daemon(run);
 	if (run->stop != 0 || run->is_registered || run->is_refused)
 		return run->stop_ms < run->resume_ms ? run->stop_ms : run->resume_ms;
 	if (kith_now_ms() < run->try_ms)
@@ -350,10 +370,11 @@ static void loop(struct run *run)
 			{.fd = run->is_registered ? run->k.x.fd : -1, .events = POLLIN},
 			{.fd = run->signals, .events = POLLIN},
 			{.fd = run->child.link, .events = POLLIN},
+			{.fd = run->daemon.link, .events = POLLIN},
 		};
 		struct kith_signal s;
 
-		kith_poll_until(p, 3, next_ms);
+		kith_poll_until(p, 4, next_ms);
 		if (p[0].revents != 0)
 			lose(run);
 		while (kith_signals_next(run->signals, &s)) {
@@ -363,6 +384,7 @@ static void loop(struct run *run)
 				kith_child_pass(&run->child, &s);
 		}
 		kith_child_update(&run->child);
+		kith_child_update(&run->daemon);
 	}
 }
 
@@ -385,6 +407,7 @@ static bool take_over_variables(const void *kith_pid)
 
 static enum kith_exit start(struct run *run)
 {
+	const char *file = kith_args_get(run->args, "start");
 	sigset_t all;
 	int error;
 
@@ -392,6 +415,8 @@ static enum kith_exit start(struct run *run)
 	run->signals = kith_signals_open(&all);
 	if (run->signals < 0)
 		return kith_cli_fail_errno(run->c, errno, NULL, "cannot receive signals");
+	if (file != NULL && kith_companion_start(&run->daemon, run->c, file) != KITH_EXIT_YES)
+		return run->c->failure.exit;
 	error = kith_child_start(&run->child, &run->program);
 	if (error == 0)
 		return KITH_EXIT_YES;
@@ -400,6 +425,21 @@ static enum kith_exit start(struct run *run)
 	kith_cli_fail(run->c, KITH_EXIT_USAGE, "command", NULL, "cannot run %s: %s", run->program.argv[0],
 		      strerror(error));
 	return (enum kith_exit)(error == ENOENT ? KITH_CHILD_NOT_FOUND : KITH_CHILD_NOT_RUN);
+}
+
+static enum kith_exit supervise(struct run *run)
+{
+	struct kith_cli *c = run->c;
+
+	if (!c->timeout_given)
+		c->timeout_ms = TIMEOUT_MS;
+	c->accepts_unstored = true; /* a full disk must not end the program */
+	kith_ready_init(&run->ready, c, run->args, (uint16_t)run->port);
+	loop(run);
+	kith_caller_close(&run->k);
+	kith_child_end(&run->child);
+	kith_child_wait(&run->child);
+	return run->is_refused ? c->failure.exit : (enum kith_exit)run->child.status;
 }
 
 static enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a)
@@ -411,6 +451,7 @@ static enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a
 				      .kill_after_ms = KILL_AFTER_MS,
 				      .prepare = take_over_variables,
 				      .ctx = &pid},
+			  .daemon = {.link = -1},
 			  .k = {.x = {.fd = -1}},
 			  .retry_ms = RETRY_MS,
 			  .stop_ms = INT64_MAX,
@@ -419,17 +460,13 @@ static enum kith_exit kith_cmd_run(struct kith_cli *c, const struct kith_args *a
 
 	if (got == KITH_EXIT_YES)
 		got = start(&run);
-	if (got != KITH_EXIT_YES)
-		return got;
-	if (!c->timeout_given)
-		c->timeout_ms = TIMEOUT_MS;
-	c->accepts_unstored = true; /* a full disk must not end the program */
-	kith_ready_init(&run.ready, c, a, (uint16_t)run.port);
-	loop(&run);
-	kith_caller_close(&run.k);
-	kith_child_end(&run.child);
-	kith_child_wait(&run.child);
-	return run.is_refused ? c->failure.exit : (enum kith_exit)run.child.status;
+	if (got == KITH_EXIT_YES)
+		got = supervise(&run);
+	if (run.daemon.link >= 0) {
+		kith_child_end(&run.daemon);
+		kith_child_wait(&run.daemon);
+	}
+	return got;
 }
 
 const struct kith_verb kith_verb_run = {
