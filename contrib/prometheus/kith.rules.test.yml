@@ -432,6 +432,7 @@ tests:
             exp_annotations: {summary: "no instance of web in prod is usable"}
       - {alertname: KithServiceDown, eval_time: 125m}
   # Host a gets one burst, b meets new hosts with the former key, and c a stranger.
+  # The note of c pauses when a member at the stranger's address restarts.
   - interval: 1m
     input_series:
       - {series: 'kith_drops_total{instance="a",reason="unknown_key"}', values: '0 1 2 3x57'}
@@ -441,7 +442,7 @@ tests:
       - {series: 'kith_members_replaced{instance="b"}', values: '0x60'}
       - {series: 'kith_members_replaced{instance="c"}', values: '0x60'}
       - {series: 'kith_problems{instance="a",code="unknown_key",severity="note"}', values: '1x13'}
-      - {series: 'kith_problems{instance="c",code="unknown_key",severity="note"}', values: '1x13'}
+      - {series: 'kith_problems{instance="c",code="unknown_key",severity="note"}', values: '1x5 stale 1x6'}
     alert_rule_test:
       - alertname: KithStrangers
         eval_time: 11m

@@ -163,7 +163,8 @@ groups:
         # is too old to export its status.
         expr: >
           rate(kith_drops_total{reason="unknown_key"}[4m]) > 0
-          unless on (instance) (kith_members_replaced unless on (instance) kith_problems{code="unknown_key"})
+          unless on (instance) (kith_members_replaced
+            unless on (instance) last_over_time(kith_problems{code="unknown_key"}[4m]))
         for: 10m
         annotations:
           summary: "{{ $labels.instance }} receives packets with an unknown cluster key: kith status shows the sender"
