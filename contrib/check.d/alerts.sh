@@ -1,0 +1,7 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# The shipped alerts in a real Prometheus: ordinary operation raises none, and real trouble does.
+
+: "${top_srcdir:?}" "${top_builddir:?}"
+exec python3 -B "$top_srcdir/tests/daemon/long_alerts.py"
