@@ -349,7 +349,7 @@ def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
     w.kithd.process.terminate()
     assert w.kithd.process.wait(PATIENCE_S) == 0
     w.kithd.start()
-    assert w.health("outer") == "passing", "the last check before the stop failed"
+    assert w.health("outer") == "passing", "the last check before the stop failed: " + w.kith("check")
     w.kith("deregister", "outer")
 
 
