@@ -24,15 +24,26 @@ static struct {
 
 static const char *bundle_path(void)
 {
+	/* A static libcurl knows only the layout of the system that built it. */
+	static const char *const layouts[] = {
+		"/etc/pki/tls/certs/ca-bundle.crt",		     /* RHEL */
+		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* RHEL 10 */
+		"/etc/ssl/ca-bundle.pem",			     /* SUSE */
+		"/etc/ssl/cert.pem",				     /* Alpine */
+		NULL,
+	};
 	const char *named = getenv("SSL_CERT_FILE");
 	const char *preset = curl_version_info(CURLVERSION_NOW)->cainfo;
 
 	if (named != NULL && *named != '\0')
 		return named;
+	if (preset == NULL || access(preset, F_OK) == 0)
+		return preset;
+	for (const char *const *path = layouts; *path != NULL; path++)
+		if (access(*path, F_OK) == 0)
+			return *path;
 	/* A host with its own directory needs no bundle. */
-	return preset != NULL && getenv("SSL_CERT_DIR") != NULL && access(preset, F_OK) != 0
-		       ? NULL
-		       : preset;
+	return getenv("SSL_CERT_DIR") != NULL ? NULL : preset;
 }
 
 /* OpenSSL takes a list with colons. */
