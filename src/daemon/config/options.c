@@ -9,6 +9,7 @@
 #include "files/state.h"
 #include <grp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -270,13 +271,23 @@ static const char *judge_addr(const struct kith_option *o, const char *text)
 	return "not an address to listen on (use [::]:5484, 0.0.0.0:5484 or 10.0.0.5:5484)";
 }
 
-static const char *judge_group(const char *text, int64_t *number)
+int64_t kith_option_group(const char *text)
 {
 	const struct group *g = getgrnam(text);
+	const unsigned long long id = strtoull(text, NULL, 10);
 
-	if (g == NULL)
-		return "not a group on this host (create it with groupadd)";
-	*number = (int64_t)g->gr_gid;
+	if (g != NULL)
+		return (int64_t)g->gr_gid;
+	return *text != '\0' && text[strspn(text, "0123456789")] == '\0' && id < (gid_t)-1 ? (int64_t)id : -1;
+}
+
+static const char *judge_group(const char *text, int64_t *number)
+{
+	const int64_t id = kith_option_group(text);
+
+	if (id < 0)
+		return "not a group on this host (create it with groupadd, or give its number)";
+	*number = id;
 	return NULL;
 }
 

@@ -190,5 +190,7 @@ void kith_option_word(const struct kith_option *o, int64_t number, char *out, si
 struct kith_selector kith_option_selector(const struct kith_option *o, const char *text);
 /* Returns a valid address of type LISTEN or SERVER. */
 struct kith_addr kith_option_addr(const struct kith_option *o, const char *text);
+/* Returns the id of a group that is given by name or by number, or -1. */
+int64_t kith_option_group(const char *text);
 
 #endif

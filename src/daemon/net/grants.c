@@ -2,7 +2,6 @@
 #include "daemon/net/grants.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -12,12 +11,12 @@ static bool read_grant(struct kith_grant *g, const struct kith_conf *c, enum kit
 	*g = (struct kith_grant){.count = 0};
 	for (size_t i = 0; i < kith_conf_count(c, id); i++) {
 		const char *name = kith_conf_item(c, id, i);
-		const struct group *known;
+		int64_t group;
 
 		if (strcmp(name, "*") == 0)
 			g->is_for_all = true;
-		else if ((known = getgrnam(name)) != NULL)
-			g->groups[g->count++] = known->gr_gid;
+		else if ((group = kith_option_group(name)) >= 0)
+			g->groups[g->count++] = (gid_t)group;
 	}
 	return g->is_for_all || g->count > 0;
 }

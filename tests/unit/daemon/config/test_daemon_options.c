@@ -175,9 +175,15 @@ static void texts(void **state)
 	good(KITH_OPTION_CONTROL_GROUP, "root", 0);
 	good(KITH_OPTION_CONTROL_APP_GROUP, "root", 0);
 	good(KITH_OPTION_CONTROL_READ_GROUP, "*", 0);
-	bad(KITH_OPTION_CONTROL_GROUP, "*", "'*' is not a group on this host (create it with groupadd)");
+	assert_int_equal(kith_option_group("54321"), 54321);
+	assert_int_equal(kith_option_group("4294967294"), 4294967294);
+	assert_int_equal(kith_option_group("4294967295"), -1);
+	assert_int_equal(kith_option_group("-2"), -1);
+	assert_int_equal(kith_option_group("12x"), -1);
+	bad(KITH_OPTION_CONTROL_GROUP, "*",
+	    "'*' is not a group on this host (create it with groupadd, or give its number)");
 	bad(KITH_OPTION_CONTROL_GROUP, "no-such-group-here",
-	    "'no-such-group-here' is not a group on this host (create it with groupadd)");
+	    "'no-such-group-here' is not a group on this host (create it with groupadd, or give its number)");
 	bad(KITH_OPTION_CLUSTER_SEED, "10.0.0.300",
 	    "'10.0.0.300' is not an address or host name that can be dialled (use seed.example.org or "
 	    "10.0.0.1:5484)");
