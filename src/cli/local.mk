@@ -115,6 +115,8 @@ libkith_cli_la_SOURCES = \
 	%D%/host/descendants.h \
 	%D%/host/keeper.c \
 	%D%/host/keeper.h \
+	%D%/host/init_system.c \
+	%D%/host/init_system.h \
 	%D%/host/place.c \
 	%D%/host/place.h \
 	%D%/host/signals.c \

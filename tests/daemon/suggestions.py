@@ -35,7 +35,6 @@ ELSEWHERE = {
     "kith renew ID --from-log": ("tests/daemon/widening.py", '["id"], "--from-log"'),
     "kith renew ID --trust-renewer": ("tests/daemon/widening.py", '"--trust-renewer", "--quiet"'),
     "kith renew --auto": ("tests/daemon/long_renewal.py", '"renew", "--auto"'),
-    "kith renew --auto --quiet --authority %s": ("tests/daemon/signing.py", "the crontab line"),
     "kith authority renewer web-1": ("tests/daemon/procedures.py", '"authority", "renewer", host.name'),
     **dict.fromkeys(("kith renew --install FILE", "kith renew --install -"),
                     ("tests/daemon/renewal.py", '"renew", "--install", "-"')),

@@ -6,6 +6,7 @@
 #include "cli/admission/admit_io.h"
 #include "cli/admission/running.h"
 #include "cli/admission/vouch.h"
+#include "cli/host/init_system.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -320,8 +321,8 @@ const char *kith_install_start(const struct kith_install *in, char *out, size_t 
 {
 	char state[KITH_SHELL_WORD_MAX], config[KITH_SHELL_WORD_MAX];
 
-	if (kith_place_is_system(in->state_dir) && access("/run/systemd/system", F_OK) == 0)
-		snprintf(out, size, "systemctl enable --now kithd");
+	if (kith_place_is_system(in->state_dir) && kith_init_system_runs())
+		snprintf(out, size, "%s", kith_init_system()->enable);
 	else if (in->config_path[0] == '\0')
 		snprintf(out, size, "kithd --state %s", kith_shell_word("", in->state_dir, state));
 	else

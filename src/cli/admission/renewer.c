@@ -9,6 +9,7 @@
 #include "cli/admission/passphrase.h"
 #include "cli/admission/chain.h"
 #include "cli/admission/vouch.h"
+#include "cli/host/init_system.h"
 #include "cli/host/place.h"
 
 #include <dirent.h>
@@ -155,16 +156,21 @@ static enum kith_exit check_place(struct kith_cli *c, const struct kith_authorit
 /* The timer reads one directory. A renewer elsewhere does nothing until a job names it. */
 static void explain_schedule(struct kith_cli *c, const char *place, const char *path)
 {
-	char word[KITH_SHELL_WORD_MAX], *real = realpath(place, NULL);
+	char word[KITH_SHELL_WORD_MAX], program[KITH_SHELL_WORD_MAX], self[KITH_PLACE_MAX];
+	char *real = realpath(place, NULL);
 
 	kith_cli_say(c, "%s written", path);
-	kith_cli_say(c, strcmp(place, timer_directory) == 0
-				? "With systemd, kith-renew.timer uses it. Otherwise add"
-				: "kith-renew.timer does not use a file in this place, so add");
-	kith_cli_say(c,
-		     "this to the crontab of root, or of a user in the group of kithd's socket:\n"
-		     "  */15 * * * * kith renew --auto --quiet --authority %s",
-		     kith_shell_word("", real != NULL ? real : place, word));
+	if (strcmp(place, timer_directory) == 0 && kith_init_system_renews())
+		kith_cli_say(c, "kith-renew.timer uses it");
+	else /* cron's PATH lacks /usr/local/bin */
+		fprintf(c->err,
+			"kith: warning: nothing is scheduled, because no kith-renew.timer uses "
+			"this file\n"
+			"      Add this to the crontab of root, or of a user in the group of "
+			"kithd's socket:\n"
+			"      */15 * * * * %s renew --auto --quiet --authority %s\n",
+			kith_shell_word("", kith_place_self(c, self), program),
+			kith_shell_word("", real != NULL ? real : place, word));
 	free(real);
 }
 

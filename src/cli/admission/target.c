@@ -4,6 +4,7 @@
 #include "cli/admission/mend.h"
 #include "cli/admission/renewer.h"
 #include "cli/host/child.h"
+#include "cli/host/init_system.h"
 #include "cli/host/spawn.h"
 #include "cli/rpc/caller.h"
 #include "client/exchange.h"
@@ -79,18 +80,14 @@ static enum kith_exit describe(struct step *s)
 	return KITH_EXIT_YES;
 }
 
-static enum kith_exit systemctl(struct kith_cli *c, const char *verb, const char *option,
-				const char *purpose)
+static enum kith_exit control(struct kith_cli *c, const char *command, const char *purpose)
 {
-	const char *const argv[] = {"systemctl", verb, option != NULL ? option : "kithd",
-				    option != NULL ? "kithd" : NULL, NULL};
-
-	if (kith_spawn_wait(argv, STDIN_FILENO) == 0)
+	if (kith_init_system_run(command))
 		return KITH_EXIT_YES;
 	return kith_cli_fail(
 		c, KITH_EXIT_REFUSED, "remote",
-		"remove the cause above, or do it yourself if the host has no systemd; then "
-		"repeat this command",
+		"remove the cause above, or do it yourself if the host has neither systemd nor "
+		"OpenRC; then repeat this command",
 		"cannot %s kithd", purpose);
 }
 
@@ -113,17 +110,17 @@ static enum kith_exit check_config(struct kith_cli *c)
 static enum kith_exit pause_daemon(struct step *s, int *gate_fd)
 {
 	enum { POLL_MS = 5 };
-	static const char *const is_active[] = {"systemctl", "is-active", "--quiet", "kithd", NULL};
+	const struct kith_init_system *init = kith_init_system();
 	/* The units that require kithd stop first, which may take long. */
 	const int64_t deadline_ms = kith_now_ms() + s->c->timeout_ms;
 
 	if (check_config(s->c) != KITH_EXIT_YES)
 		return s->c->failure.exit;
-	if (kith_spawn_wait(is_active, STDIN_FILENO) == 0)
+	if (init->is_active != NULL && kith_init_system_run(init->is_active))
 		*gate_fd = kith_state_defer_start(s->in.state_dir);
 	if (*gate_fd < 0)
-		return systemctl(s->c, "stop", NULL, "stop");
-	if (systemctl(s->c, "try-restart", "--no-block", "stop") != KITH_EXIT_YES)
+		return control(s->c, init->stop, "stop");
+	if (control(s->c, init->begin_restart, "stop") != KITH_EXIT_YES)
 		return s->c->failure.exit;
 	while (kith_receipt_holder(s->in.state_dir) != KITH_HOLDER_NONE &&
 	       kith_now_ms() < deadline_ms)
@@ -165,7 +162,8 @@ static enum kith_exit install(struct step *s)
 		close(gate_fd);
 	kith_write_key_bool(s->reply, "restarted",
 			    restarts && got == KITH_EXIT_YES &&
-				    systemctl(s->c, "start", NULL, "start") == KITH_EXIT_YES);
+				    control(s->c, kith_init_system()->start, "start") ==
+					    KITH_EXIT_YES);
 	return s->c->failure.exit;
 }
 
@@ -202,7 +200,7 @@ static enum kith_exit start(struct step *s)
 
 	if (reach_daemon(&before) == KITH_EXIT_YES)
 		return KITH_EXIT_YES;
-	if (systemctl(&starting, "enable", "--now", "start") == KITH_EXIT_YES)
+	if (control(&starting, kith_init_system()->enable, "start") == KITH_EXIT_YES)
 		await_socket(s->c);
 	if (reach_daemon(&starting) == KITH_EXIT_YES)
 		kith_write_key_bool(s->reply, "started", true);

@@ -3,6 +3,7 @@
 
 #include "base/shell.h"
 #include "cli/common/answer.h"
+#include "cli/host/init_system.h"
 #include "cli/host/place.h"
 #include "cli/host/ssh.h"
 #include "client/outcome.h"
@@ -122,6 +123,7 @@ static bool find_state(const char *socket, char state[KITH_PLACE_MAX])
 
 static enum kith_exit unreachable(struct kith_caller *k)
 {
+	char hint[sizeof(k->cli->failure.hint)];
 	const char *socket = k->cli->socket;
 	const int error = k->x.system;
 	const char *reason = error == ENOENT ? "no such socket"
@@ -165,10 +167,10 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "then: systemctl start kithd\n"
 				     "or name another socket with --socket PATH",
 				     "cannot reach kithd at %s: this host has no identity yet", socket);
-	return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
-			     "start it with: systemctl start kithd\n"
-			     "see the log: journalctl -u kithd -n 20\n"
-			     "or name another socket with --socket PATH",
+	snprintf(hint, sizeof(hint),
+		 "start it with: %s\nsee the log: %s\nor name another socket with --socket PATH",
+		 kith_init_system()->start, kith_init_system()->show_log);
+	return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down", hint,
 			     "cannot reach kithd at %s: %s", socket, reason);
 }
 

@@ -6,6 +6,7 @@
 #include "base/shell.h"
 #include "cli/admission/install.h"
 #include "cli/admission/vouch.h"
+#include "cli/host/init_system.h"
 #include "cli/rpc/change.h"
 
 #include <errno.h>
@@ -223,8 +224,8 @@ static enum kith_exit undo(struct kith_cli *c, const struct kith_install *in)
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (has_left)
-		kith_cli_say(c, "kithd can start again\nTo rejoin, start it; for example: "
-				"systemctl start kithd");
+		kith_cli_say(c, "kithd can start again\nTo rejoin, start it; for example: %s",
+			     kith_init_system()->start);
 	else
 		kith_cli_say(c, "this host has not left permanently; nothing changed");
 	return print_json(c, in, NULL, false);
@@ -266,7 +267,7 @@ static enum kith_exit kith_cmd_leave(struct kith_cli *c, const struct kith_args 
 	got = kith_change_call(c, "kith.leave", NULL, &r);
 	if (got == KITH_EXIT_YES) {
 		report_leave(c, &r);
-		kith_cli_say(c, "To rejoin: systemctl start kithd");
+		kith_cli_say(c, "To rejoin: %s", kith_init_system()->start);
 		kith_cli_say(c, "A reboot rejoins too. To prevent that: kith leave --permanent");
 	}
 	kith_reply_fini(&r);
