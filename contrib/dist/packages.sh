@@ -1,12 +1,13 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# packages.sh build|deb|check|ci|full|ports: installs the Debian packages that are still missing for that
+# packages.sh build|deb|archive|check|ci|full|ports: installs the Debian packages that are still missing for that
 # much, as root or through sudo. Says nothing to apt when nothing is missing. What would start a service
 # is for unpack.sh.
 #
 # build   what configure and make ask for
 # deb     build, and the tools of contrib/dist/deb
+# archive the tools of contrib/dist/archive
 # check   build, and what the quick tests use
 # ci      check, and what the other tests and the linters use
 # full    ci, and what the long cases use
@@ -22,6 +23,7 @@ libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
 build="autoconf automake libtool make gcc pkg-config $libraries"
 deb="build-essential debhelper git"
+archive="autoconf automake libtool make gcc g++ pkg-config cmake dpkg-dev musl-tools uthash-dev"
 check="binutils libcmocka-dev python3 iproute2 procps libfaketime faketime bind9-dnsutils curl jq"
 ci="g++ cmake xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin shellcheck dnsmasq-base
 	python3-consul nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio
@@ -95,12 +97,13 @@ libraries)
 	;;
 build) wanted=$build ;;
 deb) wanted="$build $deb" ;;
+archive) wanted=$archive ;;
 check) wanted="$build $check" ;;
 ci) wanted="$build $check $ci" ;;
 full) wanted="$build $check $ci $full" ;;
 ports) wanted="$build $ports" ;;
 *)
-	echo "usage: packages.sh build|deb|check|ci|full|ports" >&2
+	echo "usage: packages.sh build|deb|archive|check|ci|full|ports" >&2
 	exit 2
 	;;
 esac

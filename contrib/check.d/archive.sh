@@ -1,0 +1,153 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+#
+# Builds the static archive. Its programs run unpacked in a root with only BusyBox, and installed on
+# fresh hosts under systemd and OpenRC.
+
+. "${top_srcdir:?}/tests/install/lib.sh"
+: "${work:?}"
+
+need "the archive builds" sh "$top_srcdir/contrib/dist/archive"
+new_host fresh
+cp "$top_srcdir"/build-archive/kith-*.tar.gz "$work/fresh/root"
+printf '192.0.2.%s\n' '1 systemd' '2 openrc' '3 admin' >>"$work/fresh/etc/hosts"
+need "a host gets ssh" prepare fresh '
+	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
+	apt-get install -y --no-install-recommends openssh-server busybox-static openssl procps sudo
+	cd /root; ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519
+	install -D .ssh/id_ed25519.pub /etc/skel/.ssh/authorized_keys
+	useradd -m -p \* ops; echo "ops ALL=NOPASSWD: ALL" >/etc/sudoers.d/ops
+	echo "Defaults !fqdn, secure_path=/sbin:/bin" >/etc/sudoers.d/as-on-rhel
+	echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts'
+for host in systemd openrc admin; do
+	new_host $host fresh
+done
+need "one host gets systemd" prepare systemd 'apt-get install -y --no-install-recommends systemd'
+need "another gets OpenRC" prepare openrc '
+	apt-get install -y --no-install-recommends openrc sysvinit-core busybox-syslogd
+	sed -i /getty/d /etc/inittab; echo SYSLOG_OPTS= >/etc/default/busybox-syslogd
+	# These scripts manage hardware, disks and the kernel, which a test host shares.
+	find /etc/runlevels -type l ! -name ssh ! -name busybox-syslogd -delete
+	(cd /etc/init.d; rm -f *mount* check* hwclock.sh cgroups sendsigs halt reboot)
+	sed -i "/^# Required-/s/:.*/:/" /etc/init.d/ssh /etc/init.d/busybox-syslogd
+	echo "rc_sys=lxc" >>/etc/rc.conf; rc-update add ssh default; rc-update add busybox-syslogd default'
+
+# ---- BusyBox alone
+
+boot admin 3 sleep infinity
+need "a root gets BusyBox and the archive" on admin '
+	mkdir -p /bare; cd /bare; mkdir bin dev etc proc www; mkdir -m 1777 tmp; cp /bin/busybox bin
+	mount --rbind /dev dev; mount --rbind /proc proc; cp /root/*.gz .
+	chroot . /bin/busybox --install -s /bin; chroot . /bin/tar xzf *.gz'
+bare() { on admin "PATH=/bin:/kith/bin:/kith/sbin /usr/sbin/chroot /bare sh -exc '$1'"; }
+check "the programs take at most 7.5 MB" bare '
+	test $(cat kith/*bin/* kith/libexec/kith/kith-check | wc -c) -le 7500000'
+check "only kith-check contains OpenSSL" bare '
+	test "$(grep -l ssl/statem kith/*bin/* kith/libexec/kith/*)" = kith/libexec/kith/kith-check'
+check "each library has a version and a notice" bare '
+	cd kith/share/doc/kith; test $(grep -c " [0-9].* notices/" LIBRARIES) = $(ls notices | wc -l)
+	test -s notices/musl; ls /kith/source/libmicrohttpd_*.orig.*'
+check "the demo runs" bare 'kith demo'
+need "servers for HTTP and TLS start" on admin '
+	openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out /bare/ca -subj /CN=test \
+		-addext subjectAltName=IP:127.0.0.1
+	setsid -f openssl s_server -www -accept 127.0.0.1:8443 -key key -cert /bare/ca >/dev/null 2>&1
+	touch /bare/www/index.html; busybox httpd -p 127.0.0.1:8080 -h /bare/www'
+need "kithd starts with a numeric group" bare '
+	kith init bare; setsid kithd -o control.group=4321 >log 2>&1 &
+	kith wait ready --for 1m; test $(stat -c %g /run/kith/kithd.sock) = 4321'
+check "an HTTP check passes without any CA file" bare '
+	kith register plain:8080 --check-http http://127.0.0.1:8080/ --check-interval 1s
+	kith wait "service plain==1" --for 1m
+	kith register tls:8443 --id https --check-http https://127.0.0.1:8443/ --check-interval 1s
+	kith register tls:8443 --id tcp --check-tcp 127.0.0.1:8443 --check-tls --check-interval 1s'
+for bundle in /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem; do
+	check "TLS checks pass with $bundle, and fail without it" bare "
+		install -D ca $bundle; kith wait \"service tls==2\" --for 1m
+		rm -rf /etc/ssl /etc/pki; kith wait \"service tls==0\" --for 1m"
+done
+check "BusyBox is enough to install and remove the programs" bare '
+	kith leave; echo root:x:0:0::/: >/etc/passwd; echo root:x:0: >/etc/group
+	kith/install | grep "neither systemd nor OpenRC"; id kith; /usr/local/bin/kith --version
+	kith/install --remove; test -z "$(find /usr -type f)"'
+
+# ---- systemd and OpenRC
+
+power_on() {
+	case $1 in
+	systemd) boot systemd 1 /lib/systemd/systemd ;;
+	openrc) rm -rf "$work/openrc/run/"* && boot openrc 2 /sbin/init ;;
+	esac
+	need "$1 runs sshd" until_true on admin "ssh ops@$1 true"
+}
+power_off() {
+	case $1 in
+	systemd) on systemd 'systemctl --no-block poweroff' ;;
+	openrc) on openrc 'telinit 0' ;;
+	esac 2>/dev/null
+	need "$1 stops kithd" until_true is_down "$1"
+	halt "$1" KILL 2>/dev/null
+}
+is_down() { ! on "$1" 'pgrep -x kithd'; }
+example() { need "$host: $2" on "$host" "$2"; }
+
+power_on systemd
+power_on openrc
+steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-install.7" 'THE ARCHIVE' | grep 'tar ')
+for host in admin systemd openrc; do
+	eval "$steps"
+done
+need "one command admits a host under systemd" on admin '
+	kith init prod --no-member --seed 192.0.2.1 --seed 192.0.2.2
+	kith admit systemd --ssh ops@systemd --renewer 2>log || { cat log; false; }; not grep scheduled log'
+need "and under OpenRC, where no renewal is scheduled" on admin '
+	kith admit openrc --ssh ops@openrc --renewer 2>log || { cat log; false; }; grep "nothing is scheduled" log'
+check "the timer renews" on systemd 'systemctl is-active kith-renew.timer; systemctl start kith-renew'
+check "the advised line for cron renews" on admin 'ssh ops@openrc sudo $(sed -n "s/.*\* //p" log | grep renew)'
+check "OpenRC logs to syslog" until_true on openrc 'grep "kithd.*daemon.start" /var/log/messages'
+
+# While it stops, the application records what its own host answers.
+record='/usr/local/bin/kith services app-$(hostname) --all --plain >/root/at-stop'
+printf '%s\n' '#!/sbin/openrc-run' 'start() { :; }' "stop() { $record; }" >"$work/openrc/etc/init.d/web"
+printf '%s\n' '[Unit]' After=kithd.service '[Service]' RemainAfterExit=yes "ExecStop=/bin/sh -c '$record'" \
+	'[Install]' WantedBy=multi-user.target >"$work/systemd/etc/systemd/system/web.service"
+need "an application starts under OpenRC" on openrc '
+	echo "depend() { need kithd; }" >>/etc/init.d/web; chmod +x /etc/init.d/web; rc-update add web; rc-service web start'
+need "and under systemd" on systemd 'systemctl enable --now web'
+
+for host in systemd openrc; do
+	[ $host = systemd ] && peer=openrc || peer=systemd
+	is_offered="kith wait 'service app-$host==1' --for 1m"
+	check "$host: kithd runs as its user, and checks a service" on $host "
+		pgrep -xu kith kithd; mkdir www; touch www/index.html; busybox httpd -p 8080 -h www
+		kith register web-$host:8080 --check-http http://127.0.0.1:8080/; kith register app-$host:81
+		kith wait 'service web-$host==1' --for 1m; service kithd reload"
+	check "$host: a handler starts" on $host '
+		printf "[who]\nrun = query:who=hostname\n" >/etc/kith/handlers.conf; service kith-handle start'
+	check "$host: an admission changes its zone" on admin "kith admit $host --ssh ops@$host --zone z --reissue"
+	check "$host: a broken configuration stops an upgrade" on $host '
+		before=$(pgrep -x kithd); mkdir -p /etc/kith/conf.d; echo broken >/etc/kith/conf.d/x.conf
+		not kith/install; rm /etc/kith/conf.d/x.conf; test $before = $(pgrep -x kithd)'
+	check "$host: an upgrade restarts kithd, and removes outdated files" on $host '
+		before=$(pgrep -x kithd); rm kith/share/man/man7/kith-serf.7; echo >>kith/sbin/kithd; kith/install
+		test $before != $(pgrep -x kithd); cmp kith/sbin/kithd /proc/$(pgrep -x kithd)/exe
+		test ! -e /usr/local/share/man/man7/kith-serf.7; service web status'
+	check "$host: the handler answers" until_true on $peer "kith query who --plain | grep '$host.*$host'"
+	check "$host: kithd returns after a crash" on $host "kill -9 \$(pgrep -x kithd); $is_offered"
+	check "$host: kithd leaves" on $host 'kith leave'
+	check "$host: and its service stops" until_true on $host '
+		service kithd status 2>&1 | grep -E "inactive|status: stopped"; not pgrep -f "[s]upervise.*sbin/[k]ithd"'
+	check "$host: a start rejoins" on $host 'service kithd start; kith members'
+	need "$host: the peer lists the service" on $peer "$is_offered"
+	power_off $host
+	check "$host: a shutdown withdraws it" until_true on $peer "kith services app-$host --all | grep 'shutting down'"
+	check "$host: before the application stops" grep ^drained "$work/$host/root/at-stop"
+	power_on $host
+	check "$host: it returns after the boot" on $peer "$is_offered"
+done
+for host in systemd openrc; do
+	check "$host: a removal keeps only the state and the configuration" on $host '
+		/usr/local/libexec/kith/install --remove; not pgrep -x "kithd?"; test -e /var/lib/kith/cluster.join
+		test "$(find /usr/local /etc -name "*kith*" -prune)" = /etc/kith'
+done
+done_testing
