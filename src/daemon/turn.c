@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "daemon/net/handover.h"
 #include "host/clock.h"
+#include "query/state/isolation.h"
 #include "query/state/members.h"
 #include <string.h>
 
@@ -21,6 +22,8 @@ static void on_trace(struct kith_daemon *d, const struct kith_out *out)
 
 static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 {
+	if (e->kind == KITH_EVENT_ISOLATED || e->kind == KITH_EVENT_REJOINED)
+		return; /* update_isolation() decides */
 	kith_events_log(d, e);
 	kith_rpc_event(d->rpc, kith_control_time(), e);
 	kith_app_event(&d->app, kith_control_time(), e);
@@ -126,6 +129,18 @@ static void update_readiness(struct kith_daemon *d)
 	kith_handover_serve(d->host.loop);
 }
 
+static void update_isolation(struct kith_daemon *d)
+{
+	const struct kith_rpc_time t = kith_control_time();
+	struct kith_event e = {.unix_ms = t.unix_ms};
+
+	if (!kith_isolation_update(&d->app, t))
+		return;
+	e.kind = d->app.is_isolated ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED;
+	kith_events_log(d, &e);
+	kith_app_event(&d->app, t, &e);
+}
+
 static void set_deadline(struct kith_daemon *d, kith_us streams_due)
 {
 	kith_us at = kith_us_min(kith_node_deadline(d->host.node), kith_rpc_deadline(d->rpc));
@@ -158,6 +173,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	check_time(d);
 	drain_node(d); /* the history gets an event before its consequences */
 	update_readiness(d);
+	update_isolation(d);
 	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());
 	kith_network_problems_turn(&d->network_problems, d->host.log, &d->app);

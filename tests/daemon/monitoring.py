@@ -126,13 +126,44 @@ def reinstalled():
     for host in [add(name, name) for name in "ab"]:
         host.stop()
     until(lambda: len(absences(first)) == 2)
+    add("c", "c")
+    check("a host with another name explains no failure", first.ask("status")["state"] == "isolated")
     add("a", "new-a")
-    check("one unexplained failure keeps the doubt", first.ask("status")["state"] == "isolated")
-    add("b", "new-b")
     status = first.ask("status")
     check("replaced members isolate nobody",
           status["state"] != "isolated" and not status["isolated"], status)
     check("nor do they prevent a rotation", first.ask("key", "rotate")["confirmed"] == 3)
+
+
+def crashing_container():
+    clock = Clock("all")
+    first = found(clock, "first")
+    first.start(options=QUICK)
+    first.kith("register", "web:80")
+    ticket = first.kith("ticket").stdout
+
+    def add(name):
+        host = Host(name, clock)
+        host.install(ticket, "-n", name)
+        host.start(first, options=QUICK)
+        host.kith("wait", "ready")
+        until(lambda: first.sees(host))
+        return host
+
+    peer = add("peer")
+    for life in range(4):
+        add(f"job{life}").stop()
+    until(lambda: len(absences(first)) == len(absences(peer)) == 4)
+    status = first.ask("status")
+    check("the crashes of one container isolate nobody",
+          status["state"] == "degraded" and not status["isolated"], status)
+    check("the log and the history agree",
+          "isolated" not in first.log.read_text() + first.kith("history").stdout)
+    check("a deployment goes on", first.ask("undrain", "--wait", "--for", "0s")["ok"])
+    check("so does a rotation", first.ask("key", "rotate").get("confirmed") == 2)
+    peer.stop()
+    check("a host without peers is still isolated", until(lambda: first.ask("status")["isolated"]))
+    check("and logs that", until(lambda: "node.isolated" in first.log.read_text()))
 
 
 def readers():
@@ -199,4 +230,4 @@ def ending_ticket():
           not late.problems()["certificate_expires"]["note"], late.problems())
 
 
-run(each_absence, reinstalled, readers, history, ending_ticket)
+run(each_absence, reinstalled, crashing_container, readers, history, ending_ticket)

@@ -2,7 +2,6 @@
 #include "query/request/reply.h"
 #include "base/time.h"
 #include "query/codec/when.h"
-#include "query/state/absence.h"
 
 #include <stdio.h>
 
@@ -40,7 +39,7 @@ void kith_write_envelope(struct kith_request *r, bool is_ok)
 		return;
 	kith_write_key_u64(&r->w, "index", r->index != 0 ? r->index : r->s->host.directory->index);
 	kith_write_key_age_ms(r, "age_ms", view.answered);
-	kith_write_key_bool(&r->w, "isolated", kith_absence_is_isolation(r->s, &view));
+	kith_write_key_bool(&r->w, "isolated", r->s->is_isolated);
 	if (!kith_is_ready(&r->s->host.directory->readiness))
 		kith_write_key_bool(&r->w, "ready", false);
 }

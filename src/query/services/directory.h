@@ -157,7 +157,9 @@ bool kith_directory_is_serving(const struct kith_directory *d, const struct kith
 /* Whether a member is in this zone, written in any letter case. */
 bool kith_directory_has_zone(const struct kith_directory *d, struct kith_bytes zone);
 
-bool kith_directory_has_namesakes(const struct kith_directory *d);
+/* Returns the member at any rank of kith_directory_by_name() if it has this name, else NULL. */
+const struct kith_member *kith_directory_named(const struct kith_directory *d, uint32_t rank,
+					       const char *name);
 /* Counts the live members whose name another member holds. `first` may be NULL. */
 uint32_t kith_directory_displaced(const struct kith_directory *d, const struct kith_member **first);
 /* Returns whether the member has failed, and a live member with a newer certificate holds its name.

@@ -209,16 +209,20 @@ uint32_t kith_directory_place(const struct kith_member *m)
 	return tenure_of(m)->place;
 }
 
-bool kith_directory_has_namesakes(const struct kith_directory *d)
+const struct kith_member *kith_directory_named(const struct kith_directory *d, uint32_t rank,
+					       const char *name)
 {
-	return kith_ranked_count(d->sets.member_names) != d->member_count;
+	const struct kith_member *m =
+		rank < d->member_count ? kith_directory_by_name(d, rank) : NULL;
+
+	return m != NULL && strcmp(m->name, name) == 0 ? m : NULL;
 }
 
 uint32_t kith_directory_displaced(const struct kith_directory *d, const struct kith_member **first)
 {
 	uint32_t count = 0;
 
-	if (!kith_directory_has_namesakes(d))
+	if (kith_ranked_count(d->sets.member_names) == d->member_count)
 		return 0;
 	for (uint32_t i = 0; i < d->member_count; i++) {
 		const struct kith_member *m = kith_directory_by_name(d, i);

@@ -37,18 +37,6 @@ enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_me
 								     : KITH_ABSENCE_OVERDUE;
 }
 
-bool kith_absence_is_isolation(const struct kith_app *s, const struct kith_view *view)
-{
-	struct kith_member m;
-
-	if (!view->isolated || !kith_directory_has_namesakes(s->host.directory))
-		return view->isolated;
-	for (uint32_t cursor = 0; kith_node_members(s->host.node, &cursor, &m);)
-		if (kith_absence_of(s, &m) == KITH_ABSENCE_FAILED)
-			return true;
-	return false;
-}
-
 const char *kith_absence_word(enum kith_absence absence)
 {
 	static const char *const words[KITH_ABSENCE_COUNT] = {"",	 "failed",   "overdue",

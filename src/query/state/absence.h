@@ -21,9 +21,6 @@ enum kith_absence {
 
 /* Reads the directory, which the caller keeps current. */
 enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m);
-/* Returns the node's verdict of isolation, unless new members have replaced all that fell silent.
- */
-bool kith_absence_is_isolation(const struct kith_app *s, const struct kith_view *view);
 const char *kith_absence_word(enum kith_absence absence);
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);

@@ -122,14 +122,11 @@ static enum kith_call_verdict verdict_alive(const struct kith_node *node,
 }
 
 /* It does not answer. What tells most comes first. */
-static enum kith_call_verdict verdict_silent(const struct kith_node *node,
-					     const struct kith_member *m)
+static enum kith_call_verdict verdict_silent(const struct kith_app *s, const struct kith_member *m)
 {
 	const bool is_suspect = m->status == KITH_STATUS_SUSPECT;
-	const struct clues c = clues_of(node, m);
-	struct kith_view v;
+	const struct clues c = clues_of(s->host.node, m);
 
-	kith_node_view(node, &v);
 	if (c.is_refused)
 		return is_suspect ? KITH_CALL_VERDICT_SUSPECT_REFUSED
 				  : KITH_CALL_VERDICT_HOST_UP_DAEMON_DOWN;
@@ -137,15 +134,17 @@ static enum kith_call_verdict verdict_silent(const struct kith_node *node,
 		return KITH_CALL_VERDICT_ONE_WAY;
 	if (c.is_stopped)
 		return KITH_CALL_VERDICT_STOPPED;
-	if (v.isolated)
+	if (s->is_isolated)
 		return KITH_CALL_VERDICT_CUT_OFF;
 	if (c.is_kept)
 		return KITH_CALL_VERDICT_UNKNOWN;
 	return is_suspect ? KITH_CALL_VERDICT_SUSPECT_SILENT : KITH_CALL_VERDICT_SILENT;
 }
 
-static enum kith_call_verdict verdict(const struct kith_node *node, const struct kith_member *m)
+static enum kith_call_verdict verdict(const struct kith_app *s, const struct kith_member *m)
 {
+	const struct kith_node *node = s->host.node;
+
 	if (m->self)
 		return KITH_CALL_VERDICT_SELF;
 	if (m->status != KITH_STATUS_LEFT && kith_symptom_count(node, m, KITH_SYMPTOM_CLOCK) > 0)
@@ -162,7 +161,7 @@ static enum kith_call_verdict verdict(const struct kith_node *node, const struct
 	case KITH_STATUS_LEFT:
 		return KITH_CALL_VERDICT_LEFT;
 	default:
-		return verdict_silent(node, m);
+		return verdict_silent(s, m);
 	}
 }
 
@@ -208,7 +207,7 @@ const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struc
 	struct kith_member self;
 
 	if (m->self || m->status == KITH_STATUS_LEFT)
-		return &all[verdict(s->host.node, m)];
+		return &all[verdict(s, m)];
 	kith_node_self(s->host.node, &self);
 	if (kith_expiry_is_refused(s, m->certificate_not_after))
 		return kith_diagnose_expired();
@@ -217,9 +216,9 @@ const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struc
 	if (kith_member_send_error(s, m) != NULL)
 		return &all[KITH_CALL_VERDICT_SEND_FAILED];
 	if (m->certificate_not_after != 0 && m->certificate_not_after < s->t.unix_ms / 1000 &&
-	    verdict(s->host.node, m) == KITH_CALL_VERDICT_ANSWERS)
+	    verdict(s, m) == KITH_CALL_VERDICT_ANSWERS)
 		return kith_diagnose_expired();
-	return &all[verdict(s->host.node, m)];
+	return &all[verdict(s, m)];
 }
 
 static bool is_replaced(const struct kith_node *node, const struct kith_member *m)

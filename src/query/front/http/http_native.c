@@ -5,7 +5,6 @@
 #include "query/codec/json.h"
 #include "query/request/reply.h"
 #include "query/services/failover.h"
-#include "query/state/absence.h"
 #include "query/state/changes.h"
 #include "query/state/filter.h"
 #include "query/state/members.h"
@@ -226,12 +225,11 @@ static void write_headers(struct kith_http_call *c, uint64_t index)
 	kith_us age;
 
 	kith_node_view(c->host->node, &view);
-	view.isolated = kith_absence_is_isolation(c->host->app, &view);
 	age = kith_us_elapsed(view.answered, c->t.now);
 	kith_http_header_u64(c, "X-Kith-Index", index != 0 ? index : c->host->directory->index);
 	if (age != KITH_NEVER)
 		kith_http_header_u64(c, "X-Kith-Age-Ms", (uint64_t)(age / KITH_MS));
-	kith_http_header(c, "X-Kith-Isolated", view.isolated ? "true" : "false");
+	kith_http_header(c, "X-Kith-Isolated", c->host->app->is_isolated ? "true" : "false");
 	kith_http_header(c, "Cache-Control", "no-store");
 }
 
