@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "query/codec/apart.h"
 #include "query/codec/calls.h"
+#include "query/state/absence.h"
 #include "query/state/diagnosis.h"
 #include <stdio.h>
 #include <string.h>
@@ -192,6 +193,8 @@ void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
 {
 	const struct kith_host *h = &d->host;
 
+	if (kith_absence_is_old_news(&d->app, e))
+		return;
 	switch (e->kind) {
 	case KITH_EVENT_JOINED:
 		log_member(d, KITH_LOG_ID_MEMBER_JOINED, e);

@@ -6,6 +6,7 @@ Readers may ask the fleet, and the history names its callers and its limits."""
 import http.client
 import json
 import os
+import re
 import signal
 import socket
 
@@ -159,9 +160,17 @@ def crashing_container():
           status["state"] == "degraded" and not status["isolated"], status)
     check("the log and the history agree",
           "isolated" not in first.log.read_text() + first.kith("history").stdout)
+    late = add("late")
+    until(lambda: len(absences(late)) == 4)
+    records = late.log.read_text() + late.kith("history").stdout
+    check("a newcomer records the live members, and not the dead",
+          "node=peer" in records and "job" not in records and "isolated" not in records, records)
     check("a deployment goes on", first.ask("undrain", "--wait", "--for", "0s")["ok"])
-    check("so does a rotation", first.ask("key", "rotate").get("confirmed") == 2)
+    check("so does a rotation", first.ask("key", "rotate").get("confirmed") == 3)
     peer.stop()
+    check("the newcomer logs a later failure",
+          until(lambda: re.search("member.failed.*node=peer", late.log.read_text())))
+    late.stop()
     check("a host without peers is still isolated", until(lambda: first.ask("status")["isolated"]))
     check("and logs that", until(lambda: "node.isolated" in first.log.read_text()))
 

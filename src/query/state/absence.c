@@ -37,6 +37,21 @@ enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_me
 								     : KITH_ABSENCE_OVERDUE;
 }
 
+bool kith_absence_is_old_news(const struct kith_app *s, const struct kith_event *e)
+{
+	struct kith_member m;
+
+	if (e->kind != KITH_EVENT_JOINED && e->kind != KITH_EVENT_SUSPECT &&
+	    e->kind != KITH_EVENT_FAILED)
+		return false;
+	if (kith_node_member(s->host.node, &e->mid, &m) != 0)
+		return false;
+	if (m.status != KITH_STATUS_FAILED)
+		return m.unconfirmed;
+	/* A host that has restarted may have recorded the member as alive. */
+	return m.since < s->born && !s->host.directory->names.is_restored;
+}
+
 const char *kith_absence_word(enum kith_absence absence)
 {
 	static const char *const words[KITH_ABSENCE_COUNT] = {"",	 "failed",   "overdue",

@@ -24,5 +24,8 @@ enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_me
 const char *kith_absence_word(enum kith_absence absence);
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);
+/* Returns whether the event only shows this host catching up on a member that was already dead. The
+ * log and the history omit such events. */
+bool kith_absence_is_old_news(const struct kith_app *s, const struct kith_event *e);
 
 #endif

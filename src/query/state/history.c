@@ -3,6 +3,7 @@
 #include "query/state/history.h"
 #include "base/text.h"
 #include "query/services/grade.h"
+#include "query/state/absence.h"
 #include "query/state/changes.h"
 #include "query/state/diagnosis.h"
 #include "query/state/expiry.h"
@@ -221,7 +222,7 @@ static void record_member(struct kith_app *s, const struct kith_event *e)
 
 void kith_history_event(struct kith_app *s, const struct kith_event *e)
 {
-	if (s->host.record == NULL)
+	if (s->host.record == NULL || kith_absence_is_old_news(s, e))
 		return;
 	if (e->kind == KITH_EVENT_SERVICE)
 		record_service(s, e);
