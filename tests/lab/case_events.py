@@ -145,7 +145,11 @@ def newcomer(a, b, twin):
     until(lambda: a.members("failed") and b.members("failed"))
     b.client().call("force-leave", Node="b")
     check("force-leave lists it as left everywhere", until(lambda: a.members("left") and b.members("left")))
-    check("and runs handlers", until(lambda: "leave:b\t127.0.0.1\tweb\trole=web\n" in a.read("members")))
+    b.client().call("tags", Tags={"mark": "1"})
+    check("its live namesake stays with the handlers",
+          until(lambda: re.search(r"update:b\t127.0.0.1\t.*mark=1", a.read("members")))
+          and "leave:b\t" not in a.read("members"), a.read("members"))
+    b.client().call("tags", DeleteTags=["mark"])
     check("which began with a join of this host", "member-join:a\t" in a.read("members"))
     b.client().call("force-leave", Node="b", Prune=True)
     check("prune removes it", until(lambda: not a.members("left") and not b.members("left")))

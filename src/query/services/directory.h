@@ -157,6 +157,8 @@ bool kith_directory_is_serving(const struct kith_directory *d, const struct kith
 /* Whether a member is in this zone, written in any letter case. */
 bool kith_directory_has_zone(const struct kith_directory *d, struct kith_bytes zone);
 
+/* Returns the rank of the first member of this name. Confirmed live members precede the others. */
+uint32_t kith_directory_name_rank(const struct kith_directory *d, const char *name);
 /* Returns the member at any rank of kith_directory_by_name() if it has this name, else NULL. */
 const struct kith_member *kith_directory_named(const struct kith_directory *d, uint32_t rank,
 					       const char *name);

@@ -209,6 +209,11 @@ uint32_t kith_directory_place(const struct kith_member *m)
 	return tenure_of(m)->place;
 }
 
+uint32_t kith_directory_name_rank(const struct kith_directory *d, const char *name)
+{
+	return kith_listed_name_rank(d, name);
+}
+
 const struct kith_member *kith_directory_named(const struct kith_directory *d, uint32_t rank,
 					       const char *name)
 {

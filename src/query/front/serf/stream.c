@@ -260,6 +260,54 @@ static bool describe(struct kith_serf *s, const struct kith_change *c, struct to
 	return true;
 }
 
+/* Serf's clients know a member only by its name. Returns the live namesake that they must see in place
+ * of m, whose Serf status is `status`, or NULL. It is valid until the directory's next update. */
+static const struct kith_member *substitute(const struct kith_app *s, const struct kith_member *m,
+					    const char *status)
+{
+	struct kith_directory *d = s->host.directory;
+	const struct kith_member *best = NULL, *other;
+
+	if (strcmp(status, "alive") == 0 && !m->unconfirmed)
+		return NULL;
+	(void)!kith_directory_update(d); /* without memory, its former state serves */
+	for (uint32_t rank = kith_directory_name_rank(d, m->name);
+	     (other = kith_directory_named(d, rank, m->name)) != NULL; rank++) {
+		if (other->unconfirmed || other->status == KITH_STATUS_FAILED ||
+		    other->status == KITH_STATUS_LEFT)
+			break;
+		if (other->quarantined || memcmp(&other->mid, &m->mid, sizeof(m->mid)) == 0)
+			continue;
+		/* The last arrival wins, because a dead predecessor looks alive for a while. */
+		if (best == NULL || other->status == KITH_STATUS_ALIVE)
+			best = other;
+	}
+	return best;
+}
+
+/* Turns the end of a member into the join of its live namesake, because a client may have stored the
+ * dead member's address under the name. Returns false if there is nothing to send. */
+static bool resolve_name(struct kith_serf *s, const struct kith_change *c, struct told *told)
+{
+	const struct kith_member *live = substitute(s->app, &told->m, told->status);
+
+	if (live == NULL)
+		return true;
+	if (c->was != KITH_LOOK_ALIVE)
+		return false;
+	told->kind = KITH_TELL_JOIN;
+	told->status = "alive";
+	return kith_node_member(s->app->host.node, &live->mid, &told->m) == 0;
+}
+
+static bool is_among(const struct told *one, const struct told *all, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (all[i].kind == one->kind && memcmp(&all[i].m.mid, &one->m.mid, sizeof(one->m.mid)) == 0)
+			return true;
+	return false;
+}
+
 static int by_kind_and_name(const void *a, const void *b)
 {
 	const struct told *x = a, *y = b;
@@ -308,7 +356,8 @@ static void flush(struct kith_serf *s)
 	for (uint32_t i = 0; told != NULL && i < s->change_count; i++) {
 		told[count].kind = net_kind(&s->changes[i]);
 		if (told[count].kind != KITH_TELL_KIND_COUNT &&
-		    describe(s, &s->changes[i], &told[count]))
+		    describe(s, &s->changes[i], &told[count]) &&
+		    resolve_name(s, &s->changes[i], &told[count]) && !is_among(&told[count], told, count))
 			count++;
 	}
 	if (count > 1)
@@ -326,7 +375,8 @@ static void flush(struct kith_serf *s)
 void kith_stream_send_member(struct kith_serf *s, enum kith_tell_kind kind, const struct kith_member *m)
 {
 	flush(s);
-	tell(s, &(struct told){kind, "left", *m}, 1);
+	if (substitute(s->app, m, "left") == NULL)
+		tell(s, &(struct told){kind, "left", *m}, 1);
 }
 
 void kith_native_follow(struct kith_request *r)
@@ -345,7 +395,7 @@ void kith_native_follow(struct kith_request *r)
 		return;
 	kith_stream_listed(r->c->conns->serf);
 	while (kith_node_members(r->s->host.node, &cursor, &m)) {
-		if (strcmp(kith_serf_status(&m), "alive") == 0)
+		if (strcmp(kith_serf_status(&m), "alive") == 0 && substitute(r->s, &m, "alive") == NULL)
 			batch[count++] = (struct told){KITH_TELL_JOIN, "alive", m};
 		if (count == KITH_RPC_RECORD_MEMBERS) {
 			write_record(r->c, sub, batch, count);

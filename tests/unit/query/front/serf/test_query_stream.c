@@ -46,6 +46,7 @@ static void event(enum kith_event_kind kind, uint32_t member, enum kith_status f
 	struct kith_event e = {.kind = kind, .mid = w.node->members[member].mid, .from = from, .to = to};
 
 	w.node->members[member].status = to;
+	w.node->view.changes++;
 	rpc_world_event(&w, &e);
 }
 #define EVENT(kind, member, from, to) \
@@ -228,6 +229,56 @@ static void a_reap_does_not_absorb_the_failure(void **state)
 	EVENT(REAPED, 1, FAILED, FAILED);
 	rpc_world_run(&w, KITH_SECOND);
 	assert_string_equal(records(), "member-failed a:failed\nmember-reap a:failed");
+}
+
+static void the_last_event_of_a_recreated_host_is_its_join(void **state)
+{
+	(void)state;
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now);
+	subscribe("*");
+	EVENT(LEFT, 1, ALIVE, LEFT);
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now);
+	EVENT(JOINED, 2, LEFT, ALIVE);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-join a:alive");
+
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now)->addrs[0].port = 3;
+	EVENT(JOINED, 3, LEFT, ALIVE);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-join a:alive");
+	EVENT(FAILED, 2, SUSPECT, FAILED);
+	rpc_world_run(&w, KITH_SECOND);
+	rpc_expect(&w, c, "{'Error':'','Seq':7}");
+	rpc_holds(rpc_take(&w, c), "'Name':'a','Port':3,");
+	EVENT(REAPED, 1, LEFT, LEFT);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "");
+
+	EVENT(FAILED, 3, SUSPECT, FAILED);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-failed a:failed");
+}
+
+static void a_dead_namesake_causes_no_event(void **state)
+{
+	(void)state;
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now);
+	fake_node_add(w.node, "a", KITH_STATUS_FAILED, w.t.now);
+	subscribe("*");
+	fake_node_add(w.node, "a", KITH_STATUS_ALIVE, w.t.now)->unconfirmed = true;
+	EVENT(JOINED, 3, LEFT, ALIVE);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "");
+	c = rpc_connect(&w, KITH_RPC_UNIX);
+	subscribe("*");
+	rpc_ask(&w, c, "force-leave", 9, "{'Node':'a'}");
+	rpc_expect(&w, c, "{'Error':'','Seq':9}");
+	assert_string_equal(records(), "");
+
+	fake_node_add(w.node, "sole", KITH_STATUS_FAILED, w.t.now);
+	rpc_ask(&w, c, "force-leave", 10, "{'Node':'sole'}");
+	rpc_expect(&w, c, "{'Error':'','Seq':7}");
+	rpc_holds(rpc_take(&w, c), "'Event':'member-leave'");
 }
 
 static void a_filter_is_held(void **state)
@@ -490,6 +541,8 @@ int main(void)
 		TEST(a_quick_return_may_bring_other_tags),
 		TEST(a_state_that_a_client_has_read_is_not_cancelled),
 		TEST(a_reap_does_not_absorb_the_failure),
+		TEST(the_last_event_of_a_recreated_host_is_its_join),
+		TEST(a_dead_namesake_causes_no_event),
 		TEST(a_filter_is_held),
 		TEST(who_is_quarantined_has_failed),
 		TEST(only_what_comes_after_the_subscription_is_told),
