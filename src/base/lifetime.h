@@ -9,6 +9,9 @@
 /* An expiry is no cause for a warning before only this part of the lifetime is left. */
 enum { KITH_LIFETIME_LAST_PART = 4 };
 
+/* A delegation's field seq is its time of signing; see RECORDS in kith-protocol(7). */
+enum { KITH_DELEGATION_DATE_AT = 24 };
+
 /* The serial is the time of signing, unless the certificate had to outrank one with a serial in the
  * future. The lifetime is then unknown, and the shortest default one applies. */
 static inline int64_t kith_lifetime_s(uint64_t serial, uint32_t not_after, int64_t now_s)

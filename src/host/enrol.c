@@ -2,6 +2,7 @@
 #include "host/enrol.h"
 
 #include "base/cur.h"
+#include "base/lifetime.h"
 #include "base/text.h"
 #include "host/clock.h"
 #include "host/identity.h"
@@ -12,8 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-enum { DELEGATION_DATE_AT = 24 }; /* the field seq; see RECORDS in kith-protocol(7) */
 
 static const char *const reasons[KITH_PLAN_DAMAGED + 1] = {
 	[KITH_PLAN_EARLIER] = "the installed ticket is newer",
@@ -50,8 +49,8 @@ static bool decode(struct kith_membership *g, const struct kith_idfile *f, int64
 			g->until_s = now_s + g->signer.hours * INT64_C(3600);
 		if (g->signer.until < g->until_s)
 			g->until_s = g->signer.until;
-		g->issued_ms =
-			kith_get_u32(f->vouchings[i].bytes + DELEGATION_DATE_AT) * UINT64_C(1000);
+		g->issued_ms = kith_get_u32(f->vouchings[i].bytes + KITH_DELEGATION_DATE_AT) *
+			       UINT64_C(1000);
 		if (g->signer.flags == KITH_VOUCH_POOL) {
 			g->pool = g->signer;
 			g->pool_issued_ms = g->issued_ms;

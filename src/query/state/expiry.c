@@ -13,7 +13,6 @@
 #include <string.h>
 
 enum { HOUR_S = 3600, DAY_S = 86400, RENEWERS_MAX = 128, NEAR_DAYS = 14 };
-enum { DELEGATION_DATE_AT = 24 }; /* the record's seq is the time of signing */
 
 /* --- when to warn ---------------------------------------------------------------------------- */
 
@@ -24,8 +23,8 @@ static bool is_ending(uint64_t signed_ms, uint32_t until, int64_t now_s)
 
 static bool is_authority_ending(const struct kith_authority *a, int64_t now_s)
 {
-	return a->vouching.len < DELEGATION_DATE_AT + sizeof(uint32_t) ||
-	       is_ending(kith_get_u32(a->vouching.p + DELEGATION_DATE_AT) * UINT64_C(1000),
+	return a->vouching.len < KITH_DELEGATION_DATE_AT + sizeof(uint32_t) ||
+	       is_ending(kith_get_u32(a->vouching.p + KITH_DELEGATION_DATE_AT) * UINT64_C(1000),
 			 a->scope.until, now_s);
 }
 
