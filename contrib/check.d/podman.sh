@@ -10,29 +10,8 @@
 . "${top_srcdir:?}/tests/install/lib.sh"
 : "${cache:?}" "${work:?}"
 
-needs_tools "the image runs under an engine" podman crun
+. "$top_srcdir/tests/install/engine.sh"
 containerfile=$top_srcdir/contrib/container/Containerfile
-
-# The engine keeps all its files in a mount namespace that ends with the test. Like the other test hosts,
-# it sees only version 2 of the cgroups, read-only: crun does not support a mix of both versions.
-mount -t tmpfs tmpfs /run && mkdir "$work/engine" || exit 99
-mount -t cgroup2 cgroup2 /sys/fs/cgroup && mount -o remount,bind,ro /sys/fs/cgroup || exit 99
-mount -t tmpfs tmpfs "$work/engine" && trap 'umount -l "$work/engine" /dev/null; at_end' EXIT
-# crun gives the files of a container's standard streams to its user, so /dev/null must be a copy.
-cp -a /dev/null "$work/null" && mount --bind "$work/null" /dev/null && exec </dev/null || exit 99
-cat >"$work/containers.conf" <<CONF
-[containers]
-cgroups = "disabled"
-default_ulimits = []
-[engine]
-runtime = "crun"
-cgroup_manager = "cgroupfs"
-events_logger = "none"
-static_dir = "$work/engine/static"
-volume_path = "$work/engine/volumes"
-CONF
-export CONTAINERS_CONF="$work/containers.conf"
-engine() { podman --root "$work/engine/root" --runroot /run/engine "$@"; }
 
 import_base() { tar -c -C "$cache/base" . | engine import - "$(sed -n 's/^FROM //p' "$containerfile")"; }
 [ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
@@ -41,7 +20,6 @@ need "the base image is imported" import_base
 need "the image builds" engine build --format docker --isolation chroot --pull=never -t kith \
 	-f "$containerfile" "$cache/packages"
 
-new_network host
 ip_in host "link add eth0 type veth peer name eth1" "addr add 192.0.2.1/24 dev eth0" "link set eth0 up" \
 	"link set eth1 up" "route add default dev eth0"
 run() { engine run --network "ns:$work/host.net" --read-only --cap-drop ALL "$@"; }

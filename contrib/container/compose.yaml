@@ -10,6 +10,8 @@ services:
     environment:
       KITHD_CLUSTER_SEED: member
       KITHD_NODE_TAG: role=example
+      # No state outlasts these containers, so each member leaves when it stops.
+      KITHD_TIMING_RESTART_GRACE: 0s
     secrets: [ticket]
     read_only: true
     cap_drop: [ALL]

@@ -94,7 +94,7 @@ SKIP = {
     "tar xzf kith-": "contrib/check.d/archive.sh runs it on fresh hosts",
     "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
         "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
-    ".*docker ": "needs a container engine",
+    ".*(docker|podman) ": "needs a container engine",
     "sh contrib/check|make check": "runs this test",
     "sh contrib/compare-consul": "needs Consul and about half an hour",
     "sh contrib/compare-rates": "needs Consul, dnsperf, wrk and about 3 minutes",
