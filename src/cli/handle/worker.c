@@ -298,6 +298,7 @@ static enum kith_exit serve(struct worker *w)
 		enum kith_exit got = kith_caller_open(&w->calls, w->c);
 
 		if (got == KITH_EXIT_YES) {
+			setenv("KITH_SOCKET", w->c->socket, 1); /* a default is known only now */
 			got = kith_caller_open(&w->stream, w->c);
 			if (got == KITH_EXIT_YES)
 				got = follow(w);

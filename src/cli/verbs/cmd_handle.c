@@ -147,7 +147,6 @@ static enum kith_exit serve(struct kith_cli *c, const struct kith_args *a,
 		got = lock_state(c, kith_args_get(a, "state"), dir, &lock);
 		s.options.state_dir = dir;
 	}
-	setenv("KITH_SOCKET", c->socket, 1);
 	kith_waiting_init();
 	if (all->count == 0)
 		kith_cli_say(c, "kith: the file has no handlers; add one and send SIGHUP");
