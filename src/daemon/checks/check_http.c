@@ -166,7 +166,7 @@ static bool is_near(const char *own_end, const char *other_end, char path[PATH_M
 	if (slash == NULL || (size_t)(slash - path) < own_len ||
 	    memcmp(slash - own_len, own_end, own_len) != 0)
 		return false;
-	strcpy(slash - own_len, other_end);
+	memcpy(slash - own_len, other_end, strlen(other_end) + 1);
 	return access(path, X_OK) == 0;
 }
 

@@ -274,11 +274,12 @@ static const char *judge_addr(const struct kith_option *o, const char *text)
 int64_t kith_option_group(const char *text)
 {
 	const struct group *g = getgrnam(text);
+	const bool is_number = *text != '\0' && text[strspn(text, "0123456789")] == '\0';
 	const unsigned long long id = strtoull(text, NULL, 10);
 
 	if (g != NULL)
 		return (int64_t)g->gr_gid;
-	return *text != '\0' && text[strspn(text, "0123456789")] == '\0' && id < (gid_t)-1 ? (int64_t)id : -1;
+	return is_number && id < (gid_t)-1 ? (int64_t)id : -1;
 }
 
 static const char *judge_group(const char *text, int64_t *number)
