@@ -14,7 +14,7 @@ printf '192.0.2.%s\n' '1 systemd' '2 openrc' '3 admin' >>"$work/fresh/etc/hosts"
 need "a host gets ssh" prepare fresh '
 	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
 	apt-get install -y --no-install-recommends openssh-server busybox-static openssl procps sudo
-	cd /root; ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519
+	cd /root; mkdir -p .ssh; ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519
 	install -D .ssh/id_ed25519.pub /etc/skel/.ssh/authorized_keys
 	useradd -m -p \* ops; echo "ops ALL=NOPASSWD: ALL" >/etc/sudoers.d/ops
 	echo "Defaults !fqdn, secure_path=/sbin:/bin" >/etc/sudoers.d/as-on-rhel
@@ -30,7 +30,8 @@ need "another gets OpenRC" prepare openrc '
 	find /etc/runlevels -type l ! -name ssh ! -name busybox-syslogd -delete
 	(cd /etc/init.d; rm -f *mount* check* hwclock.sh cgroups sendsigs halt reboot)
 	sed -i "/^# Required-/s/:.*/:/" /etc/init.d/ssh /etc/init.d/busybox-syslogd
-	echo "rc_sys=lxc" >>/etc/rc.conf; rc-update add ssh default; rc-update add busybox-syslogd default'
+	echo "rc_sys=lxc" >>/etc/rc.conf; rc-update add ssh default; rc-update add busybox-syslogd default
+	ln -s /sbin/rc-service /usr/local/sbin/service'
 
 # ---- BusyBox alone
 
@@ -63,12 +64,15 @@ check "an HTTP check passes without any CA file" bare '
 	kith register tls:8443 --id tcp --check-tcp 127.0.0.1:8443 --check-tls --check-interval 1s'
 for bundle in /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem; do
 	check "TLS checks pass with $bundle, and fail without it" bare "
-		install -D ca $bundle; kith wait \"service tls==2\" --for 1m
+		mkdir -p ${bundle%/*}; cp ca $bundle; kith wait \"service tls==2\" --for 1m
 		rm -rf /etc/ssl /etc/pki; kith wait \"service tls==0\" --for 1m"
 done
+check "the installer leaves the state of a running kithd to root" bare '
+	kith/install 2>&1 | grep "stop it"; kith leave'
+need "that kithd stops" on admin 'flock -w 60 /bare/var/lib/kith/lock true'
 check "BusyBox is enough to install and remove the programs" bare '
-	kith leave; echo root:x:0:0::/: >/etc/passwd; echo root:x:0: >/etc/group
-	kith/install | grep "neither systemd nor OpenRC"; id kith; /usr/local/bin/kith --version
+	kith/install | grep "neither systemd nor OpenRC"
+	test $(stat -c %U /var/lib/kith/identity) = kith; /usr/local/sbin/kithd --check
 	kith/install --remove; test -z "$(find /usr -type f)"'
 
 # ---- systemd and OpenRC
@@ -145,6 +149,12 @@ for host in systemd openrc; do
 	power_on $host
 	check "$host: it returns after the boot" on $peer "$is_offered"
 done
+need "the boot completes" until_true on openrc 'rc-service kith-shutdown status; not pgrep -x openrc'
+check "OpenRC's own shutdown, as on Alpine, withdraws it too" on openrc '
+	rm at-stop; openrc shutdown; grep ^drained at-stop'
+halt openrc KILL
+power_on openrc
+need "the boot completes" until_true on openrc 'rc-service kith-shutdown status; not pgrep -x openrc'
 for host in systemd openrc; do
 	check "$host: a removal keeps only the state and the configuration" on $host '
 		/usr/local/libexec/kith/install --remove; not pgrep -x "kithd?"; test -e /var/lib/kith/cluster.join
