@@ -129,11 +129,15 @@ def reinstalled():
     until(lambda: len(absences(first)) == 2)
     add("c", "c")
     check("a host with another name explains no failure", first.ask("status")["state"] == "isolated")
-    add("a", "new-a")
+    successor = add("a", "new-a")
     status = first.ask("status")
     check("replaced members isolate nobody",
           status["state"] != "isolated" and not status["isolated"], status)
     check("nor do they prevent a rotation", first.ask("key", "rotate")["confirmed"] == 3)
+    successor.kith("leave")
+    first.kith("wait", "members==2")
+    check("a member stays replaced after its successor has left",
+          absences(first) == {"a": "replaced", "b": "failed"}, absences(first))
 
 
 def crashing_container():

@@ -164,7 +164,7 @@ const struct kith_member *kith_directory_named(const struct kith_directory *d, u
 					       const char *name);
 /* Counts the live members whose name another member holds. `first` may be NULL. */
 uint32_t kith_directory_displaced(const struct kith_directory *d, const struct kith_member **first);
-/* Returns whether the member has failed, and a live member with a newer certificate holds its name.
+/* Returns whether the member has failed, and a newer member holds its name or has left with it.
  * A ticket's host never counts as the successor of a member that an authority admitted. */
 bool kith_directory_has_successor(const struct kith_directory *d, const struct kith_mid *mid);
 /* Returns whether a sender, listed or not, has the rights of its certificate's name. Each member

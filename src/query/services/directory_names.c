@@ -164,16 +164,30 @@ void kith_tenure_follow(struct kith_directory *d, const struct kith_listed_membe
 	}
 }
 
+static bool succeeds(const struct kith_member *next, const struct kith_listed_member *old)
+{
+	return tenure_of(next)->serial > old->tenure.serial &&
+	       (old->tenure.is_of_ticket || !tenure_of(next)->is_of_ticket);
+}
+
+/* The holder is the first member of its name, and those that have left are the last. */
 bool kith_directory_has_successor(const struct kith_directory *d, const struct kith_mid *mid)
 {
 	const struct kith_listed_member *old = kith_listed_member_find(d, mid);
-	const struct kith_member *holder;
+	const struct kith_member *m;
+	uint32_t rank;
 
 	if (old == NULL || old->member.status != KITH_STATUS_FAILED)
 		return false;
-	holder = kith_directory_member(d, kith_bytes_of(old->member.name));
-	return absence(holder) == 0 && tenure_of(holder)->serial > old->tenure.serial &&
-	       (old->tenure.is_of_ticket || !tenure_of(holder)->is_of_ticket);
+	rank = kith_listed_name_rank(d, old->member.name);
+	m = kith_directory_by_name(d, rank);
+	if (absence(m) == 0 && succeeds(m, old))
+		return true;
+	rank += old->name->users;
+	while ((m = kith_directory_by_name(d, --rank))->status == KITH_STATUS_LEFT)
+		if (succeeds(m, old))
+			return true;
+	return false;
 }
 
 bool kith_directory_speaks_as(const struct kith_directory *d, const struct kith_mid *mid,
