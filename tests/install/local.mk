@@ -2,4 +2,5 @@
 #
 # Support for the long tests in contrib/check.d/ that install kith on fresh hosts.
 
+EXTRA_DIST += contrib/archive/short_copy.c
 EXTRA_DIST += %D%/engine.sh %D%/enter.sh %D%/lib.sh %D%/link.sh %D%/load.py %D%/webd.c

@@ -76,7 +76,7 @@ class Machine:
         """Starts a shell command in its own process group, with its output in NAME.log."""
         with open(self.root / f"{name}.log", "ab") as log:
             self.processes.append(self.host.spawn(
-                str(self.root / "enter"), "bash", "-c", command.replace("/usr/bin/kith", "kith"),
+                str(self.root / "enter"), "bash", "-c", command,
                 stdout=log, stderr=log, start_new_session=True, **more))
         return self.processes[-1]
 
