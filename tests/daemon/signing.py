@@ -406,7 +406,7 @@ def crontab():
     clock, first = cluster()
     renewer = first.kith("authority", "renewer").stdout
     said = first.kith("renew", "--install", "-", "-a", "renewer", stdin=renewer).stderr
-    check("the timer is not promised for another path", "does not use" in said, said)
+    check("the timer is not promised for another path", "nothing is scheduled" in said, said)
     check("the crontab line works", first.kith(*said.split("/kith ")[1].splitlines()[0].split()))
 
 

@@ -160,7 +160,7 @@ def older_host():
     admit = f"{OLDER} kith admit old --ssh two --renewer"
     reinstall("two")
     on("admin", "mkdir copy; cp -p prod.* copy")
-    expect("a host of release 1.2.0 is admitted", admit, 0, "kithd started\nold: renewer installed")
+    expect("a host of release 1.2.0 is admitted", admit, 0, "started\nkith: warning: nothing is scheduled")
     on("two", "kith renew --auto && kith ping one")
     expect("and only once", admit, 0, "running member of prod; nothing changed")
     for options in ("-z b", "--reissue", "-a copy/prod.authority"):

@@ -37,7 +37,7 @@ static const struct kith_flag kith_run_flags[] = {
 	{"ready-tcp", 0, NULL, "register once the port accepts a connection"},
 	{"grace", 'g', "DUR", "delay between the drain and the signal (default 0s)"},
 	{"kill-after", 0, "DUR", "time for leftover processes to exit (default 10s)"},
-	{"start", 0, "FILE", "also run kithd, as kith start FILE does"},
+	{"start", 0, "FILE", "join with this ticket, and also run kithd"},
 	{NULL, 0, NULL, NULL},
 };
 
