@@ -23,7 +23,7 @@ libraries="libc6-dev libsodium-dev libmsgpack-dev libev-dev libldns-dev
 	libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libssl-dev uthash-dev"
 build="autoconf automake libtool make gcc pkg-config $libraries"
 deb="build-essential debhelper git"
-archive="autoconf automake libtool make gcc g++ pkg-config cmake dpkg-dev musl-tools uthash-dev"
+archive="autoconf automake autopoint libtool make gcc g++ pkg-config cmake dpkg-dev musl-tools uthash-dev"
 check="binutils libcmocka-dev python3 iproute2 procps libfaketime faketime bind9-dnsutils curl jq"
 ci="g++ cmake xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin shellcheck dnsmasq-base
 	python3-consul nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio
@@ -34,7 +34,7 @@ full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
 full="$full libinih-dev libc-ares-dev" # for earlier releases
 command -v npm >/dev/null || full="$full npm" # which may well be here and not be Debian's
 ports="libcmocka-dev dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu
-	git xz-utils iproute2 procps python3 debootstrap cmake musl-tools"
+	git xz-utils iproute2 procps python3 debootstrap $archive"
 
 # The same packages for dnf, apk and pacman, where any name differs.
 names='
