@@ -13,8 +13,10 @@ mkdir -p "$top_srcdir/build-check-musl/kith" && cd "$top_srcdir/build-check-musl
 # shellcheck disable=SC2086 # a list
 check "the libraries build" musl_build ${musl_libraries:?} cmocka
 
+# cmocka builds only a shared library.
 build() {
-	cd kith && "$top_srcdir/configure" -q --enable-werror CFLAGS=-O1 && make -k -j"$jobs" >/dev/null
+	cd kith && "$top_srcdir/configure" -q --enable-werror CFLAGS=-O1 \
+		LDFLAGS="$LDFLAGS -Wl,-rpath,${musl_root:?}/lib" && make -k -j"$jobs" >/dev/null
 }
 run_tests() {
 	make -k -C kith -j$((2 * jobs)) check-tiers TIERS='quick ci slow' ONLY='unit daemon cli' CFLAGS=-O0 \

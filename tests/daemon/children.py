@@ -214,10 +214,10 @@ def a_signal_to_the_group_arrives_once_and_after_the_drain(d):
     d.shows("passing")
     os.killpg(run.pid, SIGTERM)
     d.shows("drained")
-    os.killpg(run.pid, signal.SIGRTMIN)  # two of these are never merged
+    os.killpg(run.pid, signal.SIGRTMAX - 1)  # two of these are never merged
     run.send_signal(signal.SIGRTMAX)
     until(lambda: signal.SIGRTMAX in signals_of("a"))
-    assert signals_of("a") == [signal.SIGRTMIN, signal.SIGRTMAX]
+    assert signals_of("a") == [signal.SIGRTMAX - 1, signal.SIGRTMAX]
     os.killpg(run.pid, SIGKILL)
     until(lambda: not lives("a"))
 
