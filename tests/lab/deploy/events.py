@@ -152,7 +152,9 @@ async def broken(site):
     status, releases = await site.deploy("broken")
     assert status != 0 and releases == ["broken", *before[1:]], f"the script ended with {status, releases}"
     output, first = (site.front.root / "deploy.log").read_text(), site.backends[0]
-    assert f"stopped at {first.name}" in output and first.symptom in output, output
+    assert f"stopped at {first.name}" in output, output
+    # A kithd that has just restarted has no output of the check yet.
+    assert first.symptom in output or site.condition != "steady", output
 
 
 async def rollback(site):
