@@ -569,7 +569,7 @@ struct kith_view {
 	uint32_t clock_others; /* how many others that is the median of; 0: not known yet */
 	uint32_t max_members;  /* as configured: members of all statuses that the table holds */
 	bool clock_differs;    /* by more than a minute, and not less than half a minute since */
-	bool informed;         /* by an established member, or by a recent snapshot of a ready host */
+	bool informed;         /* by a ready member or a recent snapshot; or see kith_node_readiness() */
 	bool learning;         /* not informed, but it or a peer met a ready member within 30 s */
 };
 KITH_API void kith_node_view(const struct kith_node *n, struct kith_view *v);

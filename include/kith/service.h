@@ -119,9 +119,23 @@ enum kith_ready {
 	KITH_READY_YES,	    /* the host answers from the view, so its snapshot counts for an hour */
 	KITH_READY_NO	    /* as WAITING, but the view is wrong, so no sync makes the node informed */
 };
-/* Reports whether the host takes the view for complete. The node cannot decide that alone, because it
- * does not know of seed names without an address. */
+/* Reports whether the host takes the view for complete, for a host with rules of its own. From then on,
+ * kith_node_readiness() does nothing and returns NULL. */
 KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
+
+/* What only the host knows about its readiness. */
+enum kith_ready_input {
+	KITH_READY_FIRST = 1 << 0,           /* this host created the cluster */
+	KITH_READY_LIKELY_FIRST = 1 << 1,    /* the same, unless a seed refuses it and none leads back to it */
+	KITH_READY_EXPELLED = 1 << 2,        /* its previous process stopped because it was revoked */
+	KITH_READY_UNRESOLVED_SEED = 1 << 3, /* a seed name has never had an address */
+	KITH_READY_UNSIGNED = 1 << 4         /* it cannot store an epoch, but answers all the same */
+};
+/* Judges whether the view is complete enough to deny a name, by the rules of Readiness in kithd(8);
+ * kith_view.informed then shows the verdict. `inputs` is a set of enum kith_ready_input. Call it after the
+ * last kith_node_restore(), and then after each kith_node_tick(). Returns NULL if the node is ready, or
+ * else the cause as a static clause, such as "it is still starting". */
+KITH_API const char *kith_node_readiness(struct kith_node *n, unsigned inputs);
 
 /* For a host that is cut off and still uses its failed members. While this is on, reap_after does not apply
  * to them, in kith_node_restore() either, and one that returns restarted keeps its services as if it had

@@ -24,14 +24,11 @@ static inline int64_t kith_lifetime_s(uint64_t serial, uint32_t not_after, int64
 
 /* A record counts this long after its expiry, because clocks differ. */
 #define KITH_RECORD_SLACK_S 3600
-/* A clock that is further ahead takes current records for expired: they last 72 hours, with an hour
- * of slack, and are signed again after 24. */
-#define KITH_RECORD_AHEAD_S (49 * 3600)
 
 /* Peers that are over ten years behind have booted without a clock, and sign by their snapshots. */
 static inline bool kith_skew_drops_records(int64_t ahead_s)
 {
-	return ahead_s > KITH_RECORD_AHEAD_S && ahead_s <= INT64_C(3650) * 86400;
+	return ahead_s > 49 * 3600 && ahead_s <= INT64_C(3650) * 86400;
 }
 
 #endif

@@ -149,6 +149,8 @@ libkith_core_la_SOURCES = \
 	%D%/node/message.h \
 	%D%/node/node.c \
 	%D%/node/node.h \
+	%D%/node/readiness.c \
+	%D%/node/readiness.h \
 	%D%/node/receive.c \
 	%D%/node/receive.h \
 	%D%/node/rotation_api.c \

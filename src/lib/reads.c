@@ -226,8 +226,8 @@ void kith_node_view(const struct kith_node *n, struct kith_view *v)
 	v->isolated = n->peers->isolated;
 	v->started = kith_own_is_started(n);
 	v->joined = n->partners->is_joined;
-	v->informed = n->partners->is_informed;
-	v->learning = kith_partner_is_learning(n);
+	v->informed = kith_readiness_is_informed(n);
+	v->learning = !v->informed && kith_partner_is_learning(n);
 	v->answered = n->probes->answered;
 	v->synced = n->partners->synced;
 	v->health = n->health->score;

@@ -144,14 +144,22 @@ bool kith_clocks_are_far(const struct kith_node *n)
 	return magnitude(signs_ahead_s(n)) > KITH_RECORD_SLACK_S;
 }
 
+/* Peers that are over ten years behind have booted without a clock, and sign by their snapshots. */
+bool kith_clocks_drop_records(const struct kith_node *n)
+{
+	const int64_t ahead_s = signs_ahead_s(n);
+
+	return ahead_s < -KITH_RECORD_BEHIND_S ||
+	       (ahead_s > KITH_RECORD_AHEAD_S && ahead_s <= INT64_C(3650) * 86400);
+}
+
 bool kith_clocks_symptom(const struct kith_node *n, uint32_t at, struct kith_symptom *s)
 {
 	const struct kith_clock_heard *h = &n->clocks->heard[at];
-	const int64_t accepted_s = KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S - KITH_RECORD_LIFE_S;
 
 	*s = (struct kith_symptom){h->mid, KITH_SYMPTOM_CLOCK, 1, h->at, -h->ahead_s};
 	return kith_us_elapsed(h->at, n->now) <= KITH_CLOCK_FRESH &&
-	       magnitude(h->ahead_s - ahead_of_belief_s(n)) >= accepted_s;
+	       magnitude(h->ahead_s - ahead_of_belief_s(n)) >= KITH_RECORD_BEHIND_S;
 }
 
 /* True: the time we sign by was far from where it is, and is like that of the others now, as far as it

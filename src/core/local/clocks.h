@@ -46,6 +46,8 @@ void kith_clocks_ack(struct kith_node *n, const struct kith_mid *mid, uint32_t c
 void kith_clocks_hello(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s);
 /* The time we sign by is so far from the others' that they may refuse what we sign. */
 bool kith_clocks_are_far(const struct kith_node *n);
+/* Returns whether that time is so far from the others' that this node refuses their records. */
+bool kith_clocks_drop_records(const struct kith_node *n);
 /* Fills in s, and returns true, if heard[at] is recent and too far away to exchange records. */
 bool kith_clocks_symptom(const struct kith_node *n, uint32_t at, struct kith_symptom *s);
 /* Our own was told anew, or what we believe the time to be while nobody vouches for it (floor.h): they

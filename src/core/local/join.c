@@ -418,6 +418,14 @@ void kith_join_retry(struct kith_node *n)
 	}
 }
 
+void kith_join_again(struct kith_node *n)
+{
+	for (uint32_t i = 0; i < n->join->seed_count; i++)
+		n->join->dials[i].seed.tried = false;
+	kith_join_retry(n);
+	kith_timer_set_earlier(n, &n->partners->timer, n->now);
+}
+
 void kith_join_hurry(struct kith_node *n)
 {
 	struct kith_dial *d;

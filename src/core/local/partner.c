@@ -166,7 +166,7 @@ static void seek_ready_member(struct kith_node *n)
 	struct kith_partners *s = n->partners;
 	kith_us gap_us = kith_partner_is_learning(n) ? KITH_DIAL_CROWD : s->gap;
 
-	if (s->ready == KITH_READY_NO || kith_skew_drops_records(n->clocks->ahead_s))
+	if (s->ready == KITH_READY_NO || kith_clocks_drop_records(n))
 		gap_us = KITH_SYNC_GAP; /* no sync can inform it */
 	if (kith_partner_is_waiting(n) && !n->own->is_over)
 		kith_timer_set_earlier(n, &s->timer, kith_us_add(n->now, kith_timer_jittered(n, gap_us)));

@@ -190,7 +190,7 @@ static bool is_mark_due(const struct kith_node *n)
 	       (ps->answered_on_port != KITH_NEVER && ps->answered != n->kept->marked_answer_at);
 }
 
-int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
+int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
 {
 	struct kith_kept *k = n->kept;
 	const uint32_t slots = kith_slab_end(&n->peers->table), tombs = slots + n->tombs->count;
@@ -220,7 +220,7 @@ int kith_kept_next(struct kith_node *n, struct kith_bytes *entry)
 	return is_mark_due(n) ? mark_entry(n, entry) : 0;
 }
 
-void kith_kept_reset(struct kith_node *n)
+void kith_node_keep_all(struct kith_node *n)
 {
 	uint32_t i, k;
 
@@ -364,7 +364,15 @@ static int refuse_member(struct kith_node *n, const struct head *h, uint32_t exp
 	return error;
 }
 
-/* The entry is too old to load, or has a wrong date. */
+/* Returns whether the entry is too old to load, or its record's date does not fit the clock. */
+static bool is_untimely(const struct kith_node *n, const struct head *h, const struct kith_member_body *body,
+			uint32_t expires)
+{
+	return is_history(n, h, body) || is_past(n, expires) ||
+	       expires >= now_s(n) + KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S;
+}
+
+/* The entry is untimely, or its certificate has expired. */
 static int skip_member(struct kith_node *n, const struct head *h, const struct kith_member_body *body,
 		       uint32_t expires)
 {
@@ -373,7 +381,7 @@ static int skip_member(struct kith_node *n, const struct head *h, const struct k
 							  .has_stopped = body->state != KITH_MEMBER_ALIVE,
 							  .since = monotonic(n, h->written)});
 	/* The member may still run, and then the view lacks it. */
-	if (h->status != KITH_STATUS_FAILED && h->status != KITH_STATUS_LEFT && is_history(n, h, body))
+	if (h->status != KITH_STATUS_FAILED && h->status != KITH_STATUS_LEFT && is_untimely(n, h, body, expires))
 		n->partners->is_informed = false;
 	return refuse_member(n, h, expires, KITH_EEXPIRED);
 }
@@ -406,8 +414,7 @@ static int restore_member(struct kith_node *n, const struct head *h, struct kith
 	kith_floor_keep(n, head.expires, n->kept->newest);
 	if (body.addr_count > 0 && h->status != KITH_STATUS_LEFT)
 		kith_join_hint(n, &body.addrs[0]);
-	if (kith_trust_is_over(n, &cert) || is_past(n, head.expires) || is_history(n, h, &body) ||
-	    head.expires >= now_s(n) + KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S)
+	if (kith_trust_is_over(n, &cert) || is_untimely(n, h, &body, head.expires))
 		return skip_member(n, h, &body, head.expires);
 	/* One place is ours. */
 	if (n->peers->count + 1 >= n->max_members)

@@ -2,7 +2,7 @@
 /*
  * core/node/kept.h: what outlives a restart: members with their certificate, record and status, what they
  * offer, the tombs of forgotten ones, and words of authorities, each as one entry of bytes that the host
- * keeps and gives back. Out: whatever changes loses its is_kept; kith_kept_next() walks those, writes the
+ * keeps and gives back. Out: whatever changes loses its is_kept; kith_node_keep() walks those, writes the
  * entry, and ends each walk with a mark, which tells when we last had an answer. Way back, newest first:
  * kith_kept_restore() trusts the MAC in place of all signatures, and enters the member.
  *
@@ -45,10 +45,6 @@ struct kith_kept {
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };
 
-/* 1 and the next entry that is out of date with the host, or 0 at the end of the walk. */
-int kith_kept_next(struct kith_node *n, struct kith_bytes *entry);
-/* The host has nothing: all are out of date, and the walk begins anew. */
-void kith_kept_reset(struct kith_node *n);
 /* See kith_node_restore(). */
 KITH_MUST_USE int kith_kept_restore(struct kith_node *n, struct kith_bytes entry);
 

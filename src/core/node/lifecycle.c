@@ -28,6 +28,8 @@ int kith_lifecycle_init(struct kith_node *n, const struct kith_config *c)
 
 	if (r == 0)
 		r = check_certificate(n, c);
+	if (r == 0 && !kith_timer_init(n, &n->readiness->timer, KITH_TIMER_READINESS, NULL))
+		r = KITH_ENOMEM;
 	return r != 0 ? r : kith_own_init(n, c);
 }
 
@@ -64,15 +66,6 @@ void kith_node_service_retract_all(struct kith_node *n, kith_us now)
 		return;
 	n->own->body.flags |= KITH_MEMBER_RETRACTS;
 	kith_own_sign(n, KITH_OWN_TAGS);
-}
-
-void kith_node_set_ready(struct kith_node *n, enum kith_ready ready)
-{
-	if (ready != n->partners->ready)
-		n->kept->marked = 0; /* the next snapshot gets a new mark */
-	if (ready == KITH_READY_NO)
-		n->partners->is_informed = false;
-	n->partners->ready = ready;
 }
 
 void kith_node_retain_failed(struct kith_node *n, bool on)

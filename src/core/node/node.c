@@ -130,6 +130,7 @@ void kith_node_free(struct kith_node **np)
 	kith_join_fini(n);
 	kith_partners_fini(n);
 	kith_leave_fini(n);
+	kith_timer_fini(n, &n->readiness->timer);
 	KITH_ASSERT(n->timer_count == 0);
 	kith_heap_fini(&n->timers);
 	kith_out_fini(n);
@@ -247,6 +248,7 @@ void kith_node_clock(struct kith_node *n, kith_us now, int64_t unix_ms, bool tru
 	n->clock_unix_ms = unix_ms;
 	n->is_clock_trusted = trusted;
 	kith_clocks_moved(n, unix_ms - wall_ms, kith_now_unix_ms(n) - now_ms);
+	kith_readiness_on_step(n, (unix_ms - wall_ms) / 1000);
 }
 
 void kith_node_persisted(struct kith_node *n, kith_us now, uint64_t token)
@@ -586,15 +588,4 @@ kith_us kith_node_deadline(const struct kith_node *n)
 int kith_node_next(struct kith_node *n, struct kith_out *out)
 {
 	return kith_out_take(n, out) ? 1 : 0;
-}
-
-int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
-{
-	KITH_ASSERT(entry != NULL);
-	return kith_kept_next(n, entry);
-}
-
-void kith_node_keep_all(struct kith_node *n)
-{
-	kith_kept_reset(n);
 }

@@ -54,6 +54,7 @@
 #include "core/members/trace.h"
 #include "core/node/kept.h"
 #include "core/node/leave.h"
+#include "core/node/readiness.h"
 #include "core/node/receive.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
@@ -116,6 +117,7 @@ struct kith_node_block {
 	struct kith_packets packets;
 	struct kith_leave leave;
 	struct kith_kept kept;
+	struct kith_readiness readiness;
 };
 
 /* Begins an input: sets the time and releases the borrowed output. */

@@ -65,7 +65,7 @@ static void synced(struct kith_node *n, const struct kith_stream *s, enum kith_s
 	/* A wrong clock makes the node refuse the older records, or all, from any seed. */
 	const bool has_wrong_clock =
 		result == KITH_SEED_EXPIRED ||
-		(s->sync->has_expired && kith_skew_drops_records(n->clocks->ahead_s));
+		(s->sync->has_expired && kith_clocks_drop_records(n));
 
 	if (!has_wrong_clock && n->partners->ready != KITH_READY_NO) {
 		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);
@@ -197,4 +197,5 @@ void kith_wiring_connect(struct kith_node_block *b)
 	n->packets = &b->packets;
 	n->leave = &b->leave;
 	n->kept = &b->kept;
+	n->readiness = &b->readiness;
 }

@@ -312,6 +312,10 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_RENEW_ASK_S (60 * 86400) /* twice the first warning: by then all know a newer one */
 #define KITH_RECORD_LIFE_S (72 * 3600)       /* own records expire after; refreshed each 24 h */
 #define KITH_RECORD_FUTURE_S (96 * 3600)     /* accepted at most this far ahead */
+/* A clock that is further ahead takes current records for expired, and one that is further behind takes
+ * new ones for forged. Both have an hour of slack. */
+#define KITH_RECORD_AHEAD_S (KITH_RECORD_LIFE_S - 24 * 3600 + KITH_RECORD_SLACK_S)
+#define KITH_RECORD_BEHIND_S (KITH_RECORD_FUTURE_S - KITH_RECORD_LIFE_S + KITH_RECORD_SLACK_S)
 #define KITH_CLOCK_FRESH (600 * KITH_SECOND) /* a clock heard before is not judged by */
 #define KITH_CLOCK_WAIT (10 * KITH_SECOND)   /* apart for this long: told */
 #define KITH_REFRESH (24 * 3600 * KITH_SECOND)

@@ -140,6 +140,7 @@ struct kith_node {
 	struct kith_packets *packets;
 	struct kith_leave *leave;
 	struct kith_kept *kept;
+	struct kith_readiness *readiness;
 };
 
 #define KITH_COUNT(n, name) ((n)->stats.name++)

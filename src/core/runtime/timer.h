@@ -47,6 +47,7 @@ struct kith_node;
 	X(EVENT_SWEEP, kith_broadcast_on_sweep) \
 	X(QUERY, kith_broadcast_on_ask) \
 	X(LEAVE, kith_leave_on_timer) \
+	X(READINESS, kith_readiness_on_timer) \
 	X(RELEASE, kith_flap_on_release) \
 	X(SWEEP, kith_lifecycle_on_sweep)
 enum kith_timer_kind {

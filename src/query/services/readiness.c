@@ -161,7 +161,7 @@ static bool has_lost_members_to_step(struct kith_readiness *r, const struct kith
 	const bool is_over = is_drop_due(node, clock.unix_s);
 
 	if (clock.stepped_at != r->stepped_at &&
-	    clock.step_s > (is_over ? KITH_RECORD_SLACK_S : KITH_RECORD_AHEAD_S))
+	    clock.step_s > (is_over ? KITH_RECORD_SLACK_S : 49 * 3600))
 		r->alive_before_step = larger(r->alive_before_step, larger(r->alive, v->alive));
 	/* A leave or a revocation is no loss. */
 	for (uint32_t left = r->left; left < v->left && r->alive_before_step > 0; left++)

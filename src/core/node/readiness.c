@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: ISC */
+#include "core/node/readiness.h"
+
+#include "core/node/node.h"
+
+static const char starting[] = "it is still starting";
+static const char no_member[] = "it has not synchronised with any member yet";
+static const char old_view[] =
+	"its view is too old, and it has not synchronised with any member yet";
+static const char refusing[] =
+	"it refuses the certificates of the other hosts, which may have expired";
+static const char expelled[] = "it was expelled, and no member has accepted it since";
+static const char expired[] = "its certificate has expired, so the members drop it";
+static const char wrong_clock[] =
+	"its clock is so far ahead or behind that it drops the members' records";
+static const char only_newcomers[] = "it has reached only hosts that are joining too";
+static const char learning[] = "it has not finished synchronising with a ready member";
+
+static bool has_input(const struct kith_node *n, enum kith_ready_input input)
+{
+	return (n->readiness->inputs & (unsigned)input) != 0;
+}
+
+/* --- the seeds ------------------------------------------------------------------------------- */
+
+struct seeds {
+	bool has_self;	  /* one has led back to this node */
+	bool has_other;	  /* one may lead elsewhere */
+	bool has_pending; /* one could still lead to a ready member */
+	bool has_refusal; /* one has hung up, or is not trusted */
+};
+
+static bool is_stopped_member(const struct kith_node *n, const struct kith_addr *addr)
+{
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, i);
+
+		if (p->status != KITH_STATUS_ALIVE && p->status != KITH_STATUS_SUSPECT &&
+		    kith_peer_lists(p, addr) >= 0)
+			return true;
+	}
+	return false;
+}
+
+static struct seeds survey_seeds(const struct kith_node *n)
+{
+	const bool has_name = has_input(n, KITH_READY_UNRESOLVED_SEED);
+	struct seeds all = {.has_other = has_name, .has_pending = has_name};
+
+	for (uint32_t i = 0; i < n->join->seed_count; i++) {
+		const struct kith_seed *seed = &n->join->dials[i].seed;
+
+		if (seed->addr.family == 0)
+			continue;
+		if (seed->tried && seed->result == KITH_SEED_SELF) {
+			all.has_self = true;
+			continue;
+		}
+		all.has_other = true;
+		all.has_refusal |= seed->tried && (seed->result == KITH_SEED_CLOSED ||
+						   seed->result == KITH_SEED_UNTRUSTED);
+		all.has_pending =
+			all.has_pending || !seed->tried ||
+			(seed->result != KITH_SEED_JOINED && !is_stopped_member(n, &seed->addr));
+	}
+	return all;
+}
+
+/* --- becoming ready -------------------------------------------------------------------------- */
+
+static bool has_passed(struct kith_node *n, kith_us at)
+{
+	if (n->now < at && at != KITH_NEVER)
+		kith_timer_set_earlier(n, &n->readiness->timer, at);
+	return n->now >= at;
+}
+
+/* Returns when the node may conclude that no member is ready, or KITH_NEVER. Seeds of a former
+ * cluster may refuse a new first host too, but that host is a seed itself. */
+static kith_us cold_start_at(const struct kith_node *n)
+{
+	const struct kith_readiness *r = n->readiness;
+	const struct seeds seeds = survey_seeds(n);
+	const bool has_synced = r->synced_at != KITH_NEVER;
+	const bool is_first =
+		has_input(n, KITH_READY_FIRST) ||
+		(has_input(n, KITH_READY_LIKELY_FIRST) && (seeds.has_self || !seeds.has_refusal));
+	const bool is_founding = is_first && !r->had_peers;
+
+	if (!has_synced && (has_input(n, KITH_READY_EXPELLED) || (!is_first && seeds.has_other)))
+		return KITH_NEVER;
+	if (kith_partner_is_learning(n))
+		return (has_synced ? r->synced_at : r->began_at) + KITH_READY_LEARNING_US;
+	if ((!seeds.has_pending && (has_synced || is_founding)) || !kith_own_is_started(n))
+		return r->began_at;
+	if (is_founding)
+		return r->began_at + KITH_READY_FIRST_US;
+	return has_synced ? r->synced_at + KITH_READY_SEEDS_US : r->began_at + KITH_READY_ALONE_US;
+}
+
+/* After a common expiry, the refused certificates show that this is no cold start. */
+static bool is_refusing_certificates(struct kith_node *n)
+{
+	const kith_us next_report = n->strangers.next[KITH_DROPPED_CERTIFICATE];
+
+	return n->readiness->synced_at == KITH_NEVER && next_report != 0 &&
+	       !has_passed(n, next_report - KITH_STRANGER_GAP + KITH_READY_REFUSAL_US);
+}
+
+/* Returns what an unready node still lacks, or NULL. */
+static const char *find_cause(struct kith_node *n)
+{
+	struct kith_readiness *r = n->readiness;
+	const kith_us synced = n->partners->synced;
+
+	if (!kith_own_is_started(n) && !has_input(n, KITH_READY_UNSIGNED))
+		return starting;
+	if (n->partners->is_informed)
+		return NULL;
+	/* With a wrong clock, a sync ends although records were refused. The wait then begins anew.
+	 */
+	if (kith_clocks_drop_records(n) && synced != KITH_NEVER &&
+	    !has_passed(n, synced + KITH_READY_REFUSAL_US)) {
+		r->began_at = n->now;
+		r->synced_at = KITH_NEVER;
+		return wrong_clock;
+	}
+	if (n->peers->count > 1 && synced >= r->began_at)
+		r->synced_at = kith_us_min(r->synced_at, synced);
+	if (is_refusing_certificates(n))
+		return refusing;
+	if (has_passed(n, cold_start_at(n)))
+		return NULL;
+	if (kith_partner_is_learning(n))
+		return learning;
+	if (r->synced_at != KITH_NEVER)
+		return only_newcomers;
+	if (has_input(n, KITH_READY_EXPELLED))
+		return expelled;
+	return r->had_peers ? old_view : no_member;
+}
+
+/* --- ceasing to be ready --------------------------------------------------------------------- */
+
+/* A leave or a revocation is no loss, so it leaves this count as it is. */
+static uint32_t members_in_good_standing(const struct kith_node *n)
+{
+	const uint32_t *by = n->peers->by_status;
+
+	return by[KITH_STATUS_ALIVE] + by[KITH_STATUS_RESTARTING] + by[KITH_STATUS_LEFT];
+}
+
+/* A skew alone does not count, because the others may be wrong. Nor do small steps: they add up in
+ * the skew until the others are heard again, although all clocks may have made them. */
+void kith_readiness_on_step(struct kith_node *n, int64_t step_s)
+{
+	if (step_s > KITH_RECORD_AHEAD_S && n->readiness->members_before_step == 0)
+		n->readiness->members_before_step = members_in_good_standing(n);
+}
+
+/* Returns why the node cannot keep its view current, or NULL. */
+static const char *find_obstacle(struct kith_node *n)
+{
+	struct kith_readiness *r = n->readiness;
+	const int64_t drop_s = (int64_t)n->own->certificate->c.not_after + KITH_RECORD_SLACK_S;
+
+	if (!kith_clocks_drop_records(n))
+		r->members_before_step = 0;
+	if (members_in_good_standing(n) < r->members_before_step)
+		return wrong_clock;
+	if (drop_s - KITH_READY_DROP_LEAD_S < kith_wall_unix_s(n) &&
+	    n->probes->answered != KITH_NEVER)
+		return expired;
+	return NULL;
+}
+
+/* --- the verdict ----------------------------------------------------------------------------- */
+
+/* Peers and the snapshot go by this state. */
+static void set_state(struct kith_node *n, enum kith_ready ready)
+{
+	if (ready != n->partners->ready)
+		n->kept->marked = 0; /* the next snapshot gets a new mark */
+	if (ready == KITH_READY_NO)
+		n->partners->is_informed = false;
+	n->partners->ready = ready;
+}
+
+static void judge(struct kith_node *n)
+{
+	struct kith_readiness *r = n->readiness;
+	const char *obstacle = find_obstacle(n);
+
+	if (obstacle != NULL) {
+		/* Members that have expired by this clock go at once, or they would fail meanwhile.
+		 */
+		if (r->began_at != KITH_NEVER)
+			kith_timer_set_earlier(n, &n->peers->sweep, n->now);
+		r->cause = obstacle;
+		r->had_peers = true;
+		r->began_at = r->synced_at = KITH_NEVER;
+	} else if (r->cause != NULL) {
+		if (r->began_at == KITH_NEVER) {
+			r->began_at = n->now;
+			kith_join_again(n);
+		}
+		r->cause = find_cause(n);
+	}
+	if (obstacle != NULL)
+		set_state(n, KITH_READY_NO);
+	else
+		set_state(n, r->cause == NULL ? KITH_READY_YES : KITH_READY_WAITING);
+}
+
+void kith_readiness_on_timer(struct kith_node *n, void *owner)
+{
+	(void)owner;
+	if (n->readiness->is_judged)
+		judge(n);
+}
+
+const char *kith_node_readiness(struct kith_node *n, unsigned inputs)
+{
+	struct kith_readiness *r = n->readiness;
+
+	if (r->is_manual)
+		return NULL;
+	if (!r->is_judged) {
+		r->is_judged = true;
+		r->cause = starting;
+		r->began_at = n->now;
+		r->synced_at = KITH_NEVER;
+		r->had_peers = !n->partners->is_informed && n->probes->answered != KITH_NEVER;
+	}
+	r->inputs = inputs;
+	judge(n);
+	return r->cause;
+}
+
+void kith_node_set_ready(struct kith_node *n, enum kith_ready ready)
+{
+	n->readiness->is_manual = true;
+	n->readiness->is_judged = false;
+	set_state(n, ready);
+}
+
+bool kith_readiness_is_informed(const struct kith_node *n)
+{
+	return n->readiness->is_judged ? n->readiness->cause == NULL : n->partners->is_informed;
+}
