@@ -5,6 +5,7 @@
 #include "sim/common/figures.h"
 #include "sim/swarm/marks.h"
 #include "sim/swarm/swarm.h"
+#include "sim/swarm/swarm_life.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,6 +20,8 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"log", NULL, "print each plan, fault and result"},
 	{"trace", NULL, "also print every decision of every node"},
 	{"same-key", NULL, "leave out the rotations of the cluster key"},
+	{"life", NULL, "run only the second half: restarts, clock steps, expiry and expulsion"},
+	{"no-readiness", NULL, "run only the first half, with nodes that do not judge their readiness"},
 	{"marks", NULL, "list the rare branches that no seed reached"},
 	SIM_CLEAR_FLAG,
 	{NULL, NULL, NULL},
@@ -37,13 +40,15 @@ struct order {
 	kith_us at_most;
 	bool tells;
 	struct look look;
-	bool is_clear, keeps_key;
+	bool is_clear, keeps_key, is_only_life, lacks_readiness;
 };
 
 static bool read_order(const struct sim_args *a, struct order *o)
 {
 	o->is_clear = sim_args_has(a, "clear");
 	o->keeps_key = sim_args_has(a, "same-key");
+	o->is_only_life = sim_args_has(a, "life");
+	o->lacks_readiness = sim_args_has(a, "no-readiness");
 	o->tells = sim_args_has(a, "log") || sim_args_has(a, "trace");
 	o->look = (struct look){.trace = sim_args_has(a, "trace")};
 	return sim_args_number(a, "seed", 0, UINT64_MAX, 1, &o->seed) &&
@@ -56,7 +61,8 @@ static bool read_order(const struct sim_args *a, struct order *o)
 static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 		     struct swarm_result *result)
 {
-	char replay[128], text[SWARM_PLAN_TEXT];
+	char replay[160], text[SWARM_PLAN_TEXT];
+	struct look life_look = o->look;
 	struct swarm_plan plan;
 	int len = snprintf(replay, sizeof(replay), "kith-sim swarm --seed %" PRIu64, seed);
 
@@ -67,17 +73,26 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 				o->seconds);
 	if (o->keeps_key)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --same-key");
+	if (o->lacks_readiness)
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --no-readiness");
 	if (o->is_clear)
-		snprintf(replay + len, sizeof(replay) - (size_t)len, " --clear");
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --clear");
 	swarm_plan(&plan, seed, (uint32_t)o->hosts, (kith_us)o->seconds * KITH_SECOND);
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
-	if (o->tells) {
+	plan.has_readiness = !o->lacks_readiness;
+	if (o->tells && !o->is_only_life) {
 		swarm_plan_text(&plan, text);
 		printf("%s\n", text);
 		fflush(stdout);
 	}
-	swarm_run(&plan, o->tells, &o->look, replay, marks, result);
+	*result = (struct swarm_result){0};
+	if (!o->is_only_life)
+		swarm_run(&plan, o->tells, &o->look, replay, marks, result);
+	snprintf(replay + len, sizeof(replay) - (size_t)len, " --life");
+	life_look.pcap = o->is_only_life ? o->look.pcap : NULL; /* its time begins anew */
+	if (!o->lacks_readiness)
+		swarm_life_run(seed, o->tells, &life_look, replay, result);
 	if (o->tells)
 		printf("seed %" PRIu64 ": passed; converged %.3f s after the faults; hash %016" PRIx64 "\n",
 		       seed,
@@ -118,7 +133,8 @@ const struct sim_flag sim_replay_flags[] = {
 	{"hosts", "N", "number of hosts, as in the failure report"},
 	{"seconds", "N", "duration of the faults, as in the failure report"},
 	{"trace", NULL, "also print every decision of every node"},
-	{"pcap", "FILE", "write all packets to FILE, for tcpdump and Wireshark"},
+	{"life", NULL, "run only the second half"},
+	{"pcap", "FILE", "write all packets of one half to FILE, for tcpdump and Wireshark"},
 	SIM_CLEAR_FLAG,
 	{NULL, NULL, NULL},
 };
@@ -137,6 +153,7 @@ enum sim_exit sim_cmd_replay(const struct sim_args *a)
 	if (!sim_args_number(a, "hosts", SWARM_HOSTS_MIN, SWARM_HOSTS_MAX, 0, &o.hosts) ||
 	    !sim_args_number(a, "seconds", 1, 3600, 0, &o.seconds))
 		return SIM_USAGE;
+	o.is_only_life = sim_args_has(a, "life");
 	o.look.events = true;
 	o.look.trace = sim_args_has(a, "trace");
 	if (pcap != NULL && (o.look.pcap = pcap_open(pcap)) == NULL) {

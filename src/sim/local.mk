@@ -65,6 +65,8 @@ libkith_sim_la_SOURCES = \
 	%D%/swarm/swarm.h \
 	%D%/swarm/swarm_fault.c \
 	%D%/swarm/swarm_fault.h \
+	%D%/swarm/swarm_life.c \
+	%D%/swarm/swarm_life.h \
 	%D%/swarm/swarm_outsider.c \
 	%D%/swarm/swarm_outsider.h \
 	%D%/swarm/swarm_plan.c \
@@ -131,6 +133,8 @@ libkith_sim_la_SOURCES = \
 	%D%/world/stored.h \
 	%D%/world/stability.c \
 	%D%/world/stability.h \
+	%D%/world/truth.c \
+	%D%/world/truth.h \
 	%D%/world/user_events.c \
 	%D%/world/user_events.h \
 	%D%/world/watch.c \

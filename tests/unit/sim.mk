@@ -8,6 +8,7 @@ unit_tests += \
 	%D%/sim/world/test_sim_link \
 	%D%/sim/world/test_sim_liveness \
 	%D%/sim/world/test_sim_stability \
+	%D%/sim/world/test_sim_truth \
 	%D%/sim/world/test_sim_checker
 
 tests_unit_sim_world_test_sim_baseline_LDADD = $(core_ldadd)

@@ -414,9 +414,11 @@ static void open_cluster(struct run *run, const struct swarm_plan *p, const stru
 	o.ask_us = 100 * KITH_MS;
 	o.diary = false;
 	o.stability = true;
+	o.readiness = p->has_readiness;
 	look_opts(look, &o);
 	c = cluster_new(p->hosts, &o);
 	run->swarm.cluster = c;
+	c->nodes[0].ready_inputs = KITH_READY_FIRST;
 	set_zones(&run->swarm);
 	c->net.links[SWARM_LINK].shape = p->link;
 	for (uint32_t i = 0; i < p->hosts; i++)

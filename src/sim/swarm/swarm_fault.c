@@ -35,6 +35,7 @@ void swarm_start(struct swarm *s, uint32_t i)
 		return;
 	c->net.hosts[i].offline = false;
 	s->is_gone[i] = s->is_leaving[i] = false;
+	c->nodes[i].seed_hosts = i != 0;
 	cluster_start(c, i);
 	if (i != 0)
 		cluster_join(c, i, 0);

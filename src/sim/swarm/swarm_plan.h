@@ -62,6 +62,7 @@ struct swarm_plan {
 	kith_us faults_for;
 	enum kith_profile profile;
 	uint8_t planes;
+	bool has_readiness;    /* the nodes judge it */
 	bool check;            /* kith_node_check() and counted heaps: four times as slow */
 	kith_us tick_late_us, persist_us;
 	kith_us start_within;  /* hosts start at any time of it */

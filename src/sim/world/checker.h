@@ -53,6 +53,8 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	  "and 8 KB/s under lasting loss") \
 	X(RECOVERY, "traffic-returns-to-rest", "after the last fault and the time for recovery, a host sends at most 2 KB/s and its answers are complete") \
 	X(CALM, "answers-are-calm", "while conditions stay the same, an instance enters or leaves a host's answers at most 8 times in ten minutes") \
+	X(TRUTHFUL, "ready-answers-are-true", "a ready, connected host neither denies a long-running instance nor keeps a long-deleted one") \
+	X(READY, "valid-host-becomes-ready", "a valid, connected host becomes ready") \
 	X(KEY_SECRET, "revoked-gets-no-key", "a host never has a cluster key made after its revocation") \
 	X(KEY_FORWARD, "keys-move-forward", "a host never returns to an older cluster key") \
 	X(KEY_CONTACT, "rotation-fails-nobody", "a host accepts the keys of members one step away, " \

@@ -146,7 +146,7 @@ static void admit(struct cluster *c, struct cluster_node *n, const char *zone)
 	cert.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE;
 	memcpy(cert.roles, "*", 2);
 	cert.serial = CLUSTER_UNIX_MS - 1000 + n->index;
-	cert.not_after = (uint32_t)(CLUSTER_UNIX_MS / 1000) + CERTIFICATE_S;
+	cert.not_after = n->not_after_s = (uint32_t)(CLUSTER_UNIX_MS / 1000) + CERTIFICATE_S;
 	snprintf(cert.name, sizeof(cert.name), "%s", n->name);
 	snprintf(cert.zone, sizeof(cert.zone), "%s", zone);
 	n->certificate_len = sizeof(n->certificate);
@@ -402,6 +402,41 @@ void cluster_join(struct cluster *c, uint32_t i, uint32_t seed)
 	struct kith_addr a = cluster_addr(c, seed);
 
 	cluster_join_addrs(c, i, &a, 1);
+}
+
+void cluster_set_seeds(struct cluster *c, uint32_t i)
+{
+	struct kith_addr seeds[CLUSTER_SEEDS_MAX];
+	size_t count = 0;
+	int err;
+
+	for (uint32_t k = 0; k < CLUSTER_SEEDS_MAX; k++)
+		if ((c->nodes[i].seed_hosts >> k & 1) != 0)
+			seeds[count++] = cluster_addr(c, k);
+	err = kith_node_set_seeds(c->nodes[i].node, cluster_clock(c, i), seeds, count);
+	CLUSTER_CHECK(c, err == 0 || c->nodes[i].is_revoked, "kith_node_set_seeds: %s", kith_strerror(err));
+	process_tick(&c->nodes[i]);
+}
+
+void cluster_renew(struct cluster *c, uint32_t i, int64_t life_s)
+{
+	const int64_t now_ms = CLUSTER_UNIX_MS + (c->world.now - WORLD_START) / KITH_MS;
+	struct cluster_node *n = &c->nodes[i];
+	struct kith_certificate cert;
+	int err = kith_certificate_read(n->certificate, n->certificate_len, &cert);
+
+	cert.serial = (uint64_t)now_ms;
+	cert.not_after = n->not_after_s = (uint32_t)(now_ms / 1000 + life_s);
+	n->certificate_len = sizeof(n->certificate);
+	if (err == 0)
+		err = kith_certificate_sign(&cert, c->authorities[n->issuer].seed, c->cluster_name,
+					    n->certificate, &n->certificate_len);
+	if (err == 0 && n->node != NULL)
+		err = kith_node_renew(n->node, cluster_clock(c, i),
+				      (struct kith_bytes){n->certificate, n->certificate_len});
+	CLUSTER_CHECK(c, err == 0, "cannot renew %s: %s", n->name, kith_strerror(err));
+	if (n->node != NULL)
+		process_tick(n);
 }
 
 void cluster_crash(struct cluster *c, uint32_t i)

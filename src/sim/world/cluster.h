@@ -65,6 +65,7 @@ struct cluster_opts {
 	bool share;                /* verified facts are shared (core/trust/pool.h); nothing shows it */
 	bool watch;                /* the checker looks at every step */
 	bool stability;            /* and at sim/world/stability.h, if no test hook adds faults */
+	bool readiness;            /* the nodes judge it, as in kithd; see sim/world/truth.h */
 };
 
 /* What kith_node_keep() gave out once. */
@@ -119,6 +120,10 @@ struct cluster_node {
 	uint32_t issuer; /* of its certificate (sim/world/authorities.h) */
 	bool is_locked_out; /* a test gave it other cluster keys, so it counts as out of reach */
 	bool is_revoked; /* it, or an authority that it was admitted by */
+	uint32_t not_after_s;  /* of its certificate */
+	unsigned ready_inputs; /* for kith_node_readiness() */
+	const char *unready;   /* its result */
+	uint64_t seed_hosts;   /* a bit for each of the first 64 hosts that is one of its lasting seeds */
 
 	struct cluster_offer {
 		char name[32];
@@ -261,6 +266,10 @@ void cluster_start_met(struct cluster *c, uint32_t count);
 /* Node i asks to join through node `seed`. */
 void cluster_join(struct cluster *c, uint32_t i, uint32_t seed);
 void cluster_join_addrs(struct cluster *c, uint32_t i, const struct kith_addr *seeds, size_t count);
+/* Gives node i its seed_hosts, as kithd's configuration does. */
+void cluster_set_seeds(struct cluster *c, uint32_t i);
+/* Gives host i a newer certificate that ends so long from now; a running process takes it at once. */
+void cluster_renew(struct cluster *c, uint32_t i, int64_t life_s);
 
 /* Puts on node i's disk what it gives out; from then on its starts get it back. */
 void cluster_keep(struct cluster *c, uint32_t i);

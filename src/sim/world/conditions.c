@@ -99,9 +99,19 @@ static uint64_t payload_bytes(const struct cluster *c)
 	return sum;
 }
 
-kith_us conditions_recovery_us(const struct cluster *c)
+/* Returns whether the process gets its packets and its time, and is honest. */
+static bool is_responsive(const struct cluster *c, uint32_t i)
 {
-	enum { PERIODS = 60, ROUND_TRIPS = 20, BYTES_PER_S = 1000, MILLICORES = 2 };
+	enum { MILLICORES = 2 };
+	const struct cluster_node *n = &c->nodes[i];
+
+	return n->insider == NULL && !n->is_locked_out && !n->disk_hangs && !c->net.hosts[i].stopped &&
+	       c->net.hosts[i].clogged_until <= c->world.now && cpu_millicores(n) >= MILLICORES;
+}
+
+kith_us conditions_network_recovery_us(const struct cluster *c)
+{
+	enum { PERIODS = 60, ROUND_TRIPS = 20, BYTES_PER_S = 1000 };
 	uint32_t running = 0;
 	kith_us trip_us = 0;
 
@@ -110,7 +120,7 @@ kith_us conditions_recovery_us(const struct cluster *c)
 	for (uint32_t from = 0; from < c->count; from++) {
 		if (c->nodes[from].node == NULL)
 			continue;
-		if (!reach_is_sound(c, from) || cpu_millicores(&c->nodes[from]) < MILLICORES)
+		if (!is_responsive(c, from))
 			return KITH_NEVER;
 		for (uint32_t to = 0; to < c->count; to++) {
 			if (to == from || c->nodes[to].node == NULL)
@@ -122,4 +132,12 @@ kith_us conditions_recovery_us(const struct cluster *c)
 	}
 	return PERIODS * reach_period_us(c) + ROUND_TRIPS * trip_us +
 	       (kith_us)payload_bytes(c) * KITH_SECOND / BYTES_PER_S;
+}
+
+kith_us conditions_recovery_us(const struct cluster *c)
+{
+	for (uint32_t i = 0; i < c->count; i++)
+		if (c->nodes[i].node != NULL && !reach_is_sound(c, i))
+			return KITH_NEVER;
+	return conditions_network_recovery_us(c);
 }

@@ -17,5 +17,8 @@ uint64_t conditions_hash(const struct cluster *c);
 /* Returns the time that recovery may take, or KITH_NEVER while a fault lasts. A host that is down
  * is no such fault, and neither is a long round trip or an adequate link. */
 kith_us conditions_recovery_us(const struct cluster *c);
+/* The same, but a host that starts, leaves, has a wrong clock or lacks a valid certificate is no
+ * fault either. */
+kith_us conditions_network_recovery_us(const struct cluster *c);
 
 #endif

@@ -313,6 +313,9 @@ static void on_revoked(void *ctx, void *what)
 	if (n->starts != l->starts || n->node == NULL || n->insider_ways != 0)
 		return;
 	report_line(c, n, "STOPS, revoked");
+	n->ready_inputs |= KITH_READY_EXPELLED;
+	if (c->opts.readiness)
+		cluster_keep(c, l->index);
 	process_end(n);
 	net_kill(&c->net, l->index);
 }
@@ -429,6 +432,8 @@ void process_tick(struct cluster_node *n)
 		watch_own(n);
 	}
 	kith_node_tick(n->node, cluster_clock(c, n->index));
+	if (c->opts.readiness)
+		n->unready = kith_node_readiness(n->node, n->ready_inputs);
 	check_node(n);
 	while (kith_node_next(n->node, &out))
 		do_output(n, &out);
@@ -572,6 +577,7 @@ void process_begin(struct cluster_node *n)
 	n->last_stream = 0;
 	n->alarm_at = KITH_NEVER;
 	n->changes = n->changes_listed = UINT64_MAX;
+	n->unready = c->opts.readiness ? kith_node_readiness(n->node, n->ready_inputs) : NULL;
 	watch_begin(n);
 	world_at(&c->world, c->world.now + WALL_EVERY_S * KITH_SECOND, on_wall, c, later_new(n));
 	process_tick(n);

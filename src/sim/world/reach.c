@@ -7,6 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A host stops answering two minutes before the members drop it, an hour after the expiry. */
+static bool is_expired(const struct cluster_node *n)
+{
+	const int64_t now_s = (CLUSTER_UNIX_MS + (n->cluster->world.now - WORLD_START) / KITH_MS) / 1000;
+
+	return now_s >= (int64_t)n->not_after_s + 3600 - 120;
+}
+
 bool reach_is_sound(const struct cluster *c, uint32_t host)
 {
 	const struct cluster_node *n = &c->nodes[host];
@@ -15,7 +23,7 @@ bool reach_is_sound(const struct cluster *c, uint32_t host)
 
 	if (n->node == NULL || !n->started || n->disk_hangs || n->insider != NULL ||
 	    n->is_revoked || n->is_locked_out || h->stopped || h->clogged_until > c->world.now ||
-	    llabs(n->wall_skew_ms) > WATCH_CLOCK_OFF_MS)
+	    llabs(n->wall_skew_ms) > WATCH_CLOCK_OFF_MS || is_expired(n))
 		return false;
 	kith_node_self(n->node, &self);
 	return self.status == KITH_STATUS_ALIVE;

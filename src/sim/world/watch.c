@@ -13,6 +13,7 @@
 #include "sim/world/report.h"
 #include "sim/world/stored.h"
 #include "sim/world/stability.h"
+#include "sim/world/truth.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -22,6 +23,7 @@ struct watch {
 	struct checker *checker; /* owned */
 	struct deliveries *deliveries; /* owned */
 	struct deletions *deletions;   /* owned */
+	struct truth *truth;           /* owned; NULL without opts.readiness */
 	kith_us reach_due;       /* of the next reach_check() */
 	uint64_t conditions;     /* their hash (sim/world/conditions.h) */
 	kith_us recovered_at;    /* under these conditions; KITH_NEVER while a fault lasts */
@@ -31,6 +33,7 @@ struct watch {
 		uint32_t walks, key_sender;
 		uint64_t event_index; /* of the last user event that was checked */
 		kith_us walked_at; /* virtual time */
+		bool is_ready;
 		bool is_behind;    /* a change was not walked yet */
 	} *hosts; /* owned */
 };
@@ -53,6 +56,7 @@ void watch_open(struct cluster *c)
 	c->watch->checker = checker_new(c->count, on_broken, c);
 	c->watch->deliveries = deliveries_new(c->count, on_broken, c);
 	c->watch->deletions = deletions_new(c->count, on_broken, c);
+	c->watch->truth = c->opts.readiness ? truth_new(c, on_broken) : NULL;
 	c->watch->hosts = calloc(c->count, sizeof(*c->watch->hosts));
 	assert(c->watch->hosts != NULL);
 }
@@ -64,6 +68,7 @@ void watch_close(struct cluster *c)
 	checker_free(&c->watch->checker);
 	deliveries_free(c->watch->deliveries);
 	deletions_free(c->watch->deletions);
+	free(c->watch->truth);
 	free(c->watch->hosts);
 	free(c->watch);
 	c->watch = NULL;
@@ -80,6 +85,14 @@ void watch_begin(struct cluster_node *n)
 	deliveries_begin(w->deliveries, n->index);
 	for (uint32_t owner = 0; owner < n->cluster->count; owner++)
 		deletions_forget(w->deletions, n->index, owner);
+	if (w->truth != NULL)
+		truth_begin(w->truth, n->index);
+}
+
+void watch_keep(struct cluster_node *n)
+{
+	if (n->cluster->watch != NULL && n->cluster->watch->truth != NULL)
+		truth_keep(n->cluster->watch->truth, n->index);
 }
 
 void watch_end(struct cluster_node *n)
@@ -298,9 +311,14 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 			     c->world.now - h->walked_at >= KITH_SECOND))
 		walk(n, &s, v, h->walks++ % WATCH_FULL_EVERY == 0);
 	checker_bounds(w->checker, n->index, &s, v, heap_bytes(n));
+	if (w->truth != NULL && n->unready == NULL && !h->is_ready)
+		truth_check_host(w->truth, n->index);
+	h->is_ready = n->unready == NULL;
 	if (c->world.now >= w->reach_due) {
 		w->reach_due = c->world.now + KITH_SECOND;
 		reach_check(c, w->checker);
+		if (w->truth != NULL)
+			truth_check(w->truth);
 		if (c->opts.stability)
 			check_stability(c);
 	}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: ISC */
+/* The invariants of readiness report a host that is ready too early, for too long, or never. */
+#include "sim/world/claims.h"
+#include "sim/world/offers.h"
+#include "sim/world/truth.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct cluster *c;
+static struct truth *truth;
+static char finding[256];
+
+static void note(void *ctx, uint32_t host, enum checker_invariant broken, const char *text)
+{
+	(void)ctx;
+	assert_int_equal(host, 1);
+	snprintf(finding, sizeof(finding), "%s: %s", checker_name(broken), text);
+}
+
+static void start(uint32_t host)
+{
+	c->nodes[host].seed_hosts = 1;
+	cluster_start(c, host);
+	truth_begin(truth, host);
+	cluster_set_seeds(c, host);
+}
+
+static void run(int seconds)
+{
+	for (int i = 0; i < seconds; i++) {
+		cluster_run(c, KITH_SECOND);
+		truth_check(truth);
+	}
+}
+
+static int set_up(void **state)
+{
+	struct cluster_opts o;
+
+	(void)state;
+	cluster_opts_init(&o, 1);
+	o.readiness = true;
+	o.watch = false;
+	c = cluster_new(2, &o);
+	truth = truth_new(c, note);
+	finding[0] = '\0';
+	c->nodes[0].ready_inputs = KITH_READY_FIRST;
+	start(0);
+	assert_int_equal(cluster_offer(c, 0, "web", 80, 0), 0);
+	run(70);
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	free(truth);
+	cluster_free(&c);
+	return 0;
+}
+
+static void a_newcomer_may_not_be_ready_at_once(void **state)
+{
+	(void)state;
+	start(1);
+	truth_check_host(truth, 1);
+	assert_string_equal(finding, "");
+	c->nodes[1].unready = NULL;
+	truth_check_host(truth, 1);
+	assert_non_null(strstr(finding, "ready-answers-are-true: it is ready and denies web"));
+}
+
+static void a_deleted_instance_may_stay_for_a_minute(void **state)
+{
+	(void)state;
+	start(1);
+	run(70);
+	c->nodes[0].offer_count = 0; /* its node does not learn of that */
+	run(60);
+	assert_string_equal(finding, "");
+	run(3);
+	assert_non_null(strstr(finding, "ready-answers-are-true: it is ready and keeps web"));
+}
+
+static void a_host_may_wait_for_ninety_seconds(void **state)
+{
+	(void)state;
+	start(1);
+	c->opts.readiness = false; /* its verdict now stays */
+	run(90);
+	assert_string_equal(finding, "");
+	run(3);
+	assert_non_null(strstr(finding, "valid-host-becomes-ready"));
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		TEST(a_newcomer_may_not_be_ready_at_once),
+		TEST(a_deleted_instance_may_stay_for_a_minute),
+		TEST(a_host_may_wait_for_ninety_seconds),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
