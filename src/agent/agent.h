@@ -5,13 +5,9 @@
 
 #include "agent/events.h"
 #include "agent/follow.h"
-#include "agent/forget.h"
 #include "agent/pick.h"
 #include "agent/poller.h"
-#include "host/netwatch.h"
-#include "host/renewal.h"
-#include "host/rotation.h"
-#include "host/snapshot.h"
+#include "host/runtime.h"
 #include "host/tcp.h"
 #include "host/udp.h"
 #include <unistd.h>
@@ -41,19 +37,9 @@ struct kith_agent {
 	struct kith_state state;
 	char join_path[KITH_PATH_MAX];
 	struct kith_follow follow;
-	struct kith_saver *saver;
-	struct kith_poll_source saver_done;
-	struct kith_renewal_store renewal;
-	struct kith_rotation_store rotation;
-	struct kith_snapshot snapshot;
-	struct kith_agent_forget forget;
-	uint32_t epoch; /* the last one that the node asked to store */
-	uint64_t epoch_token;
-	kith_us epoch_due; /* the retry after a failed write */
-
-	int clock_fd;
-	struct kith_poll_source clock_set;
-	kith_us clock_due, expiry_warning_due;
+	struct kith_runtime runtime;
+	struct kith_poll_source saver_done, clock_set;
+	kith_us expiry_warning_due;
 };
 
 /* In a forked child, the member belongs to the parent, and the numbers of its descriptors may name
@@ -64,10 +50,8 @@ static inline bool kith_agent_is_inherited(const struct kith_agent *a)
 }
 
 /* loop.c. Starts all sources of a new node. Returns false with errno. */
-KITH_MUST_USE bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
+KITH_MUST_USE bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
 					 const struct kith_advertise_inputs *inputs);
-/* Gives the node the wall clock and fresh entropy. */
-void kith_agent_report_clock(struct kith_agent *a);
 /* Carries out one output of the node. */
 void kith_agent_output(struct kith_agent *a, const struct kith_out *out);
 

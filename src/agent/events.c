@@ -182,10 +182,20 @@ void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_no
 	}
 }
 
+/* Programs may rely on a detail in every event but warnings and losses. */
+static const struct kith_event none = {.kind = KITH_EVENT_COUNT};
+
+void kith_agent_events_readiness(struct kith_agent_events *q, const char *cause)
+{
+	if (cause == NULL)
+		push(q, KITH_AGENT_OTHER, "informed", &none);
+	else if (q->is_informed)
+		kith_agent_warn(q, "this member is no longer informed: %s", cause);
+	q->is_informed = cause == NULL;
+}
+
 void kith_agent_events_messages(struct kith_agent_events *q, const struct kith_node *node)
 {
-	/* Programs may rely on a detail in every event but warnings and losses. */
-	static const struct kith_event none = {.kind = KITH_EVENT_COUNT};
 	const uint64_t messages = kith_node_messages(node);
 
 	if (messages != q->messages)

@@ -12,6 +12,7 @@ struct kith_agent_events {
 	struct kith_agent_queued *first, *last; /* owned */
 	uint32_t count;
 	bool has_lost;
+	bool is_informed;  /* at the last report */
 	uint64_t messages; /* kith_node_messages() at the last report */
 	/* One for each member, by id: the node has no name for a member that it just forgot. */
 	struct kith_agent_name *names; /* owned */
@@ -26,6 +27,8 @@ void kith_agent_events_add(struct kith_agent_events *q, const struct kith_node *
 			   const struct kith_event *e);
 /* Reports the live members of a snapshot as joined, and their services as added. */
 void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_node *node);
+/* Reports that the view has become informed, or has ceased to be. See kith_node_readiness(). */
+void kith_agent_events_readiness(struct kith_agent_events *q, const char *cause);
 /* Queues one event for all user events, queries and results since the last such event. */
 void kith_agent_events_messages(struct kith_agent_events *q, const struct kith_node *node);
 /* Queues the first line of a message. */

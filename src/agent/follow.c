@@ -139,7 +139,7 @@ static int take_ticket(struct kith_agent *a, struct kith_idfile *f, struct kith_
 	w->is_storing = result == KITH_FILE_OK && e->changes_file;
 	w->task = (struct kith_saver_task){.work = store, .done = on_stored, .ctx = a};
 	if (w->is_storing)
-		kith_saver_run(a->saver, &w->task);
+		kith_saver_run(a->runtime.saver, &w->task);
 	else
 		kith_enrol_close(e);
 	return result == KITH_FILE_BUSY ? LOCKED : kith_agent_file_error(result);
@@ -195,7 +195,7 @@ void kith_follow_tick(struct kith_agent *a, kith_us now)
 	if (now < w->due)
 		return;
 	w->due = now + poll_us;
-	if (w->is_storing || a->renewal.write != NULL)
+	if (w->is_storing || a->runtime.renewal.write != NULL)
 		return;
 	follow(a, &w->identity, a->join_path, take_identity_file);
 	follow(a, &w->ticket, w->ticket_path, take_ticket);

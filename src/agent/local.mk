@@ -12,8 +12,6 @@ libkith_agent_la_SOURCES = \
 	%D%/events.h \
 	%D%/follow.c \
 	%D%/follow.h \
-	%D%/forget.c \
-	%D%/forget.h \
 	%D%/fork.c \
 	%D%/fork.h \
 	%D%/loop.c \

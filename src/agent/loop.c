@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Passes the agent's input to the node, runs the timers, and carries out the node's output. */
+/* Passes the agent's input to the node, drives the runtime, and carries out the node's output. */
 #include "agent/agent.h"
 #include "host/lookup.h"
 #include "base/lifetime.h"
@@ -9,14 +9,11 @@
 #include <errno.h>
 #include <kith/broadcast.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/timerfd.h>
 #include <unistd.h>
 
 enum { RESTART_MAX_S = 300, DAY_S = 86400, EXPIRY_WARNING_S = 30 * DAY_S };
-static const kith_us clock_period_us = 60 * KITH_SECOND, epoch_retry_us = 5 * KITH_SECOND,
-		     leave_max_us = 4 * KITH_SECOND;
+static const kith_us wait_max_us = 60 * KITH_SECOND, leave_max_us = 4 * KITH_SECOND;
 
 /* --- inputs ---------------------------------------------------------------------------------- */
 
@@ -25,8 +22,6 @@ static void end_lookup(struct kith_agent *a, uint64_t ticket, const struct kith_
 {
 	const char *seed = kith_seeder_resolved(a->seeder, ticket, addrs, count, why);
 
-	if (kith_seeder_unresolved(a->seeder) == NULL)
-		kith_node_set_ready(a->node, KITH_READY_UNKNOWN);
 	if (seed != NULL && count == 0)
 		kith_agent_warn(&a->events, "seed %s has no address: %s", seed, why);
 }
@@ -62,56 +57,89 @@ static void on_netlink(struct kith_poll_source *source, uint32_t events)
 	kith_netwatch_read(a->netwatch);
 }
 
-static void on_saved(void *ctx, enum kith_save what, uint64_t token, enum kith_file_result result,
-		     const char *text)
-{
-	struct kith_agent *a = ctx;
-
-	if (result == KITH_FILE_OK) {
-		kith_clock_reseed(a->node); /* a new epoch has a new session key */
-		if (what == KITH_SAVE_EPOCH)
-			kith_node_persisted(a->node, kith_clock_now(), token);
-		return;
-	}
-	kith_agent_warn(&a->events, "%s", text);
-	if (what == KITH_SAVE_EPOCH) {
-		a->epoch_due = kith_clock_now() + epoch_retry_us;
-	} else {
-		a->snapshot.is_lost = true;
-		kith_snapshot_changed(&a->snapshot);
-	}
-}
-
-static void on_certificate_stored(void *agent, const char *why)
-{
-	struct kith_agent *a = agent;
-
-	if (why == NULL)
-		return;
-	kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s", a->join_path,
-			why);
-	/* report_clock() tries again, in time for a repeated kith join. */
-	a->clock_due = kith_us_min(a->clock_due, kith_clock_now() + epoch_retry_us);
-}
-
 static void on_saver_done(struct kith_poll_source *source, uint32_t events)
 {
 	struct kith_agent *a = source->ctx;
 
 	(void)events;
-	kith_saver_collect(a->saver);
+	kith_saver_collect(a->runtime.saver);
 }
 
 static void on_clock_set(struct kith_poll_source *source, uint32_t events)
 {
 	struct kith_agent *a = source->ctx;
-	uint64_t count;
 
 	(void)events;
-	(void)!read(source->fd, &count, sizeof count);
-	kith_clock_watch(source->fd);
-	a->clock_due = 0;
+	kith_runtime_clock_set(&a->runtime);
 }
+
+/* --- the hooks of the runtime ---------------------------------------------------------------- */
+
+static void on_saved(void *agent, enum kith_save what, uint64_t token, const char *why)
+{
+	struct kith_agent *a = agent;
+
+	(void)what;
+	(void)token;
+	if (why != NULL)
+		kith_agent_warn(&a->events, "%s", why);
+}
+
+static void on_renewed(void *agent, const char *why)
+{
+	struct kith_agent *a = agent;
+
+	if (why != NULL)
+		kith_agent_warn(&a->events, "cannot store the renewed certificate in %s: %s",
+				a->join_path, why);
+}
+
+static void on_rotated(void *agent, const char *why)
+{
+	struct kith_agent *a = agent;
+
+	if (why != NULL)
+		kith_agent_warn(&a->events, "cannot store the new cluster key: %s", why);
+}
+
+/* A ticket's certificate may last only a week, and is then no concern on its first day. */
+static bool ends_soon(const struct kith_member *self, int64_t now_s)
+{
+	const int64_t left_s = self->certificate_not_after - now_s;
+	struct kith_certificate c;
+
+	return left_s < EXPIRY_WARNING_S &&
+	       (kith_certificate_read(self->certificate.p, self->certificate.len, &c) != 0 ||
+		left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / KITH_LIFETIME_LAST_PART);
+}
+
+static void on_clock(void *agent)
+{
+	const int64_t now_s = kith_clock_unix_ms() / 1000;
+	const kith_us now = kith_clock_now();
+	struct kith_agent *a = agent;
+	struct kith_member self;
+
+	kith_node_self(a->node, &self);
+	if (now < a->expiry_warning_due || !ends_soon(&self, now_s))
+		return;
+	a->expiry_warning_due = now + DAY_S * KITH_SECOND;
+	if (self.certificate_not_after < now_s)
+		kith_agent_warn(&a->events, "the certificate of %s has expired; renew it",
+				self.name);
+	else
+		kith_agent_warn(&a->events, "the certificate of %s ends in %lld hours; renew it",
+				self.name, (long long)(self.certificate_not_after - now_s) / 3600);
+}
+
+static void on_readiness(void *agent)
+{
+	struct kith_agent *a = agent;
+
+	kith_agent_events_readiness(&a->events, a->runtime.unready);
+}
+
+/* --- the start ------------------------------------------------------------------------------- */
 
 static bool watch(struct kith_agent *a, struct kith_poll_source *source, int fd,
 		  void (*on_ready)(struct kith_poll_source *, uint32_t))
@@ -120,31 +148,34 @@ static bool watch(struct kith_agent *a, struct kith_poll_source *source, int fd,
 	return kith_poller_watch(&a->poller, source, EPOLLIN);
 }
 
-bool kith_agent_loop_start(struct kith_agent *a, const struct kith_mid *mid,
+bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
 			   const struct kith_advertise_inputs *inputs)
 {
+	static const struct kith_runtime_hooks hooks = {on_saved, on_renewed,	on_rotated,
+							on_clock, on_readiness, NULL};
 	int pair[2], netlink_fd;
 
 	if (!kith_poller_open(&a->poller) ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
 		return false;
 	memcpy(a->lookup_fds, pair, sizeof pair);
-	a->clock_fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
 	a->seeder = kith_seeder_new(a->node, start_lookup, a);
 	a->netwatch = kith_netwatch_new(a->node, inputs, a->seeder, NULL, NULL);
-	a->saver = kith_saver_new(a->state.path, mid, on_saved, a);
-	if (a->clock_fd < 0 || a->seeder == NULL || a->netwatch == NULL || a->saver == NULL)
-		return false;
-	a->renewal = (struct kith_renewal_store){
-		a->node, a->saver, &a->state, on_certificate_stored, a, NULL};
-	kith_clock_watch(a->clock_fd);
-	if (!kith_agent_transport_start(a))
+	a->runtime = (struct kith_runtime){.node = a->node,
+					   .state = &a->state,
+					   .seeder = a->seeder,
+					   .netwatch = a->netwatch,
+					   .hooks = &hooks,
+					   .ctx = a,
+					   .is_embedded = true};
+	if (a->seeder == NULL || a->netwatch == NULL ||
+	    !kith_runtime_start(&a->runtime, id, a->join_path) || !kith_agent_transport_start(a))
 		return false;
 	kith_poller_wake_at(&a->poller, 0);
 	netlink_fd = kith_netwatch_fd(a->netwatch);
 	return watch(a, &a->lookups, a->lookup_fds[0], on_lookup) &&
-	       watch(a, &a->clock_set, a->clock_fd, on_clock_set) &&
-	       watch(a, &a->saver_done, kith_saver_fd(a->saver), on_saver_done) &&
+	       watch(a, &a->clock_set, a->runtime.clock_fd, on_clock_set) &&
+	       watch(a, &a->saver_done, kith_saver_fd(a->runtime.saver), on_saver_done) &&
 	       (netlink_fd < 0 || watch(a, &a->netlink, netlink_fd, on_netlink));
 }
 
@@ -161,18 +192,10 @@ static bool is_self(const struct kith_agent *a, const struct kith_mid *mid)
 static void on_event(struct kith_agent *a, const struct kith_event *e)
 {
 	kith_agent_events_add(&a->events, a->node, e);
-	kith_netwatch_event(a->netwatch, e);
-	if (kith_snapshot_is_affected(&a->snapshot, e))
-		kith_snapshot_changed(&a->snapshot);
-	a->forget.has_new_failure |= e->kind == KITH_EVENT_FAILED || e->kind == KITH_EVENT_LEFT;
-	if (e->kind == KITH_EVENT_RENEWED)
-		kith_renewal_store(&a->renewal, a->join_path);
-	else if (e->kind == KITH_EVENT_REVOKED && is_self(a, &e->mid))
+	if (e->kind == KITH_EVENT_REVOKED && is_self(a, &e->mid))
 		a->end = KITH_EREVOKED;
 	else if (e->kind == KITH_EVENT_LEAVE_DONE && a->end == 0)
 		a->end = KITH_ESTATE;
-	if (e->kind == KITH_EVENT_REVOKED && a->end == KITH_EREVOKED)
-		kith_state_mark_revoked(&a->state, true);
 }
 
 void kith_agent_output(struct kith_agent *a, const struct kith_out *out)
@@ -186,100 +209,36 @@ void kith_agent_output(struct kith_agent *a, const struct kith_out *out)
 	case KITH_OUT_STREAM_CLOSE:
 		kith_tcp_output(a->tcp, out);
 		break;
-	case KITH_OUT_PERSIST:
-		a->epoch = out->epoch;
-		a->epoch_token = out->token;
-		a->epoch_due = 0;
-		break;
 	case KITH_OUT_EVENT:
 		on_event(a, &out->event);
 		break;
 	default:
 		break;
 	}
+	kith_runtime_output(&a->runtime, out);
 }
 
 /* --- the loop -------------------------------------------------------------------------------- */
 
-/* A usual system call filter kills the process for adjtimex(2). The clock then counts as
- * unsynchronised, so the node also uses its peers' time. */
-void kith_agent_report_clock(struct kith_agent *a)
-{
-	const bool is_filtered = prctl(PR_GET_SECCOMP, 0, 0, 0, 0) > 0;
-
-	kith_clock_report(a->node, !is_filtered && kith_clock_is_trusted());
-}
-
-/* A ticket's certificate may last only a week, and is then no concern on its first day. */
-static bool ends_soon(const struct kith_member *self, int64_t now_s)
-{
-	const int64_t left_s = self->certificate_not_after - now_s;
-	struct kith_certificate c;
-
-	return left_s < EXPIRY_WARNING_S &&
-	       (kith_certificate_read(self->certificate.p, self->certificate.len, &c) != 0 ||
-		left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / KITH_LIFETIME_LAST_PART);
-}
-
-static void report_clock(struct kith_agent *a, kith_us now)
-{
-	const int64_t now_s = kith_clock_unix_ms() / 1000;
-	struct kith_member self;
-
-	a->clock_due = now + clock_period_us;
-	kith_agent_report_clock(a);
-	kith_node_self(a->node, &self);
-	if (kith_node_renewal_pending(a->node, &self.mid))
-		kith_renewal_store(&a->renewal, a->join_path);
-	if (now < a->expiry_warning_due || !ends_soon(&self, now_s))
-		return;
-	a->expiry_warning_due = now + DAY_S * KITH_SECOND;
-	if (self.certificate_not_after < now_s)
-		kith_agent_warn(&a->events, "the certificate of %s has expired; renew it",
-				self.name);
-	else
-		kith_agent_warn(&a->events, "the certificate of %s ends in %lld hours; renew it",
-				self.name, (long long)(self.certificate_not_after - now_s) / 3600);
-}
-
 /* Runs the timers and the node's outputs. Returns the next deadline. */
 static kith_us tick(struct kith_agent *a)
 {
-	const kith_us now = kith_clock_now();
 	struct kith_out out;
 	kith_us at;
 
-	if (a->clock_due <= now)
-		report_clock(a, now);
-	kith_follow_tick(a, now);
-	kith_netwatch_tick(a->netwatch);
-	kith_node_tick(a->node, kith_clock_now());
+	kith_follow_tick(a, kith_clock_now());
+	kith_runtime_tick(&a->runtime);
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
-	if (kith_agent_forget_tick(&a->forget, a->node, kith_clock_now())) {
-		while (kith_node_next(a->node, &out))
-			kith_agent_output(a, &out);
-		a->snapshot.due = now; /* after a crash, no peer could correct the snapshot */
-	}
-	if (a->epoch_due <= now) {
-		a->epoch_due = KITH_NEVER;
-		kith_saver_epoch(a->saver, a->epoch, a->epoch_token);
-	}
-	kith_rotation_store_turn(&a->rotation, a->join_path);
-	kith_snapshot_follow_trust(&a->snapshot);
-	if (a->snapshot.due <= now)
-		kith_snapshot_step(&a->snapshot);
-	at = kith_agent_transport_tick(a); /* it can give the node input */
+	at = kith_us_min(kith_agent_transport_tick(a), a->follow.due);
 	kith_agent_events_messages(&a->events, a->node);
-	at = kith_us_min(at, kith_us_min(a->follow.due, kith_node_deadline(a->node)));
-	at = kith_us_min(at, kith_us_min(a->epoch_due, a->snapshot.due));
-	return kith_us_min(at, kith_us_min(a->clock_due, kith_netwatch_deadline(a->netwatch)));
+	return kith_us_min(at, kith_runtime_end_turn(&a->runtime));
 }
 
 /* Waits for input or a timer, at most until the given time. Returns false with errno. */
 static bool turn(struct kith_agent *a, kith_us until)
 {
-	const kith_us wait = kith_us_min(kith_us_elapsed(kith_clock_now(), until), clock_period_us);
+	const kith_us wait = kith_us_min(kith_us_elapsed(kith_clock_now(), until), wait_max_us);
 
 	if (!kith_poller_run(&a->poller, (int)((wait + KITH_MS - 1) / KITH_MS)))
 		return false;

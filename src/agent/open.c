@@ -195,17 +195,23 @@ static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile 
 		kith_report_add(&o->errors, a->join_path, 0, "%s", kith_strerror(error));
 		return error;
 	}
-	kith_agent_report_clock(a);
 	kith_node_certificate_stored(a->node, kith_clock_now());
-	return kith_agent_loop_start(a, &o->mid, &inputs) ? 0 : refused(o, "start the agent");
+	return kith_agent_loop_start(a, &o->id, &inputs) ? 0 : refused(o, "start the agent");
 }
 
-static void restore(struct kith_agent *a, struct opening *o)
+static bool restore(struct kith_agent *a, struct opening *o)
 {
-	const uint32_t ignored =
-		kith_snapshot_restore(&a->snapshot, a->node, a->saver, &a->state, &o->warnings);
 	const char *line, *end;
+	uint32_t ignored;
 
+	if (kith_file_is_unread(kith_runtime_restore(&a->runtime, &ignored, &o->warnings))) {
+		kith_report_add(&o->errors, a->state.path, 0,
+				"cannot read %s; check its owner and the disk",
+				kith_file_is_unread(a->runtime.snapshot.read_result)
+					? KITH_STATE_KEPT
+					: KITH_STATE_ROTATION);
+		return false;
+	}
 	if (ignored > 0)
 		kith_report_add(&o->warnings, a->state.path, 0,
 				"ignored %u damaged or untrusted snapshot entries", ignored);
@@ -213,59 +219,30 @@ static void restore(struct kith_agent *a, struct opening *o)
 	     line = end + 1)
 		kith_agent_warn(&a->events, "%s", line);
 	kith_agent_events_restore(&a->events, a->node);
-}
-
-static void on_rotation_stored(void *agent, const char *why)
-{
-	struct kith_agent *a = agent;
-
-	if (why != NULL)
-		kith_agent_warn(&a->events, "cannot store the new cluster key: %s", why);
-}
-
-static bool restore_rotation(struct kith_agent *a, struct kith_report *errors)
-{
-	enum kith_file_result result;
-
-	a->rotation = (struct kith_rotation_store){.snapshot = &a->snapshot,
-						   .state = &a->state,
-						   .on_done = on_rotation_stored,
-						   .ctx = a};
-	result = kith_rotation_store_restore(&a->rotation, errors);
-	if (result == KITH_FILE_BAD) {
-		kith_agent_warn(&a->events, "%s", kith_report_text(errors));
-		kith_report_clear(errors);
-	}
-	return !kith_file_is_unread(result);
+	return true;
 }
 
 /* Writes the first epoch in this thread, so that a disk error fails the open. */
 static int start(struct kith_agent *a, struct opening *o)
 {
+	struct kith_runtime *rt = &a->runtime;
 	struct kith_out out;
 
 	kith_identity_note_machine(&o->id, &a->state);
-	restore(a, o);
-	if (kith_file_is_unread(a->snapshot.read_result)) { /* it holds the revocations */
-		kith_report_add(&o->errors, a->state.path, 0,
-				"cannot read " KITH_STATE_KEPT "; check its owner and the disk");
-		return KITH_ESYSTEM;
-	}
-	if (!restore_rotation(a, &o->errors))
+	if (!restore(a, o))
 		return KITH_ESYSTEM;
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
-	if (a->epoch_due == KITH_NEVER)
+	if (rt->epoch_due == KITH_NEVER)
 		return KITH_ENOMEM; /* the node could not queue its request */
-	a->epoch_due = KITH_NEVER;
-	if (kith_epoch_write(a->state.path, &o->mid, a->epoch, &o->errors) != KITH_FILE_OK)
+	rt->epoch_due = KITH_NEVER;
+	if (kith_epoch_write(a->state.path, &o->mid, rt->epoch, &o->errors) != KITH_FILE_OK)
 		return KITH_ESYSTEM;
 	if (kith_seeder_set(a->seeder, &o->settings.seeds) > 0)
 		kith_agent_warn(&a->events, "only the first %d seeds are used", KITH_SEEDS_MAX);
-	if (kith_seeder_unresolved(a->seeder) != NULL)
-		kith_node_set_ready(a->node, KITH_READY_WAITING);
 	kith_netwatch_choose(a->netwatch);
-	kith_node_persisted(a->node, kith_clock_now(), a->epoch_token);
+	kith_node_persisted(a->node, kith_clock_now(), rt->epoch_token);
+	kith_runtime_tick(rt); /* a recent snapshot informs the view before the open returns */
 	a->follow.sums[KITH_RECEIPT_KEYS] = kith_receipt_sum(&o->id, KITH_RECEIPT_KEYS);
 	kith_follow_confirm(a);
 	return 0;
@@ -273,18 +250,14 @@ static int start(struct kith_agent *a, struct opening *o)
 
 static void destroy(struct kith_agent *a)
 {
-	const int fds[] = {a->lookup_fds[0], a->lookup_fds[1], a->clock_fd};
-
-	kith_saver_free(&a->saver);
-	kith_renewal_store_fini(&a->renewal);
-	kith_rotation_store_fini(&a->rotation);
+	kith_runtime_stop(&a->runtime);
 	kith_follow_fini(&a->follow);
 	kith_tcp_free(&a->tcp);
 	kith_udp_free(&a->udp);
 	kith_poller_close(&a->poller);
-	for (size_t i = 0; i < sizeof fds / sizeof *fds; i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
+	for (size_t i = 0; i < 2; i++)
+		if (a->lookup_fds[i] >= 0)
+			close(a->lookup_fds[i]);
 	kith_netwatch_free(&a->netwatch);
 	kith_seeder_free(&a->seeder);
 	for (size_t i = 0; i < a->listens.count; i++) {
@@ -314,9 +287,7 @@ static int create(struct kith_agent **out, struct opening *o, const struct kith_
 		.poller = {.fd = -1, .timer_fd = -1},
 		.lookup_fds = {-1, -1},
 		.state.lock_fd = -1,
-		.clock_fd = -1,
 		.accept_due = KITH_NEVER,
-		.epoch_due = KITH_NEVER,
 	};
 	error = a->picks != NULL ? kith_agent_settings_read(&o->settings, c, &o->errors)
 				 : KITH_ENOMEM;
@@ -363,7 +334,6 @@ void kith_agent_close(struct kith_agent **a)
 		return;
 	}
 	(void)!kith_agent_leave(*a, 0); /* fails if it has left already */
-	kith_snapshot_save(&(*a)->snapshot);
 	destroy(*a);
 	*a = NULL;
 }

@@ -3,7 +3,6 @@
 #ifndef KITH_BASE_LIFETIME_H
 #define KITH_BASE_LIFETIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* An expiry is no cause for a warning before only this part of the lifetime is left. */
@@ -24,11 +23,5 @@ static inline int64_t kith_lifetime_s(uint64_t serial, uint32_t not_after, int64
 
 /* A record counts this long after its expiry, because clocks differ. */
 #define KITH_RECORD_SLACK_S 3600
-
-/* Peers that are over ten years behind have booted without a clock, and sign by their snapshots. */
-static inline bool kith_skew_drops_records(int64_t ahead_s)
-{
-	return ahead_s > 49 * 3600 && ahead_s <= INT64_C(3650) * 86400;
-}
 
 #endif

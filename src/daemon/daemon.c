@@ -181,7 +181,7 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	if (!kith_transport_start(&d->transport, &d->host, &d->listens) ||
 	    d->control == NULL || d->seeder == NULL ||
 	    d->checker == NULL || (d->dns == NULL && d->dns_listens.count > 0) || start_http(d) != 0 ||
-	    d->host.netwatch == NULL || !kith_keep_start(d, &setup->mid))
+	    d->host.netwatch == NULL || !kith_keep_start(d))
 		return no_memory(r);
 	kith_log_sink(d->host.log, on_log_line, d);
 	kith_signals_start(d);
@@ -227,8 +227,6 @@ static int start_with(struct kith_daemon *d, struct kith_setup *setup, struct ki
 	log_hints(d, &hints);
 	if (code != 0)
 		return code;
-	d->was_expelled = kith_state_is_revoked(d->state.path);
-	kith_state_mark_revoked(&d->state, false); /* a new certificate may have ended the revocation */
 	code = make_parts(d, setup, r);
 	if (code == 0)
 		code = kith_offering_start(d, r);
@@ -244,7 +242,7 @@ int kith_daemon_start(struct kith_daemon *d, const struct kith_args *args, struc
 	int code;
 
 	memset(d, 0, sizeof *d);
-	d->state.lock_fd = d->sockets.local = d->sockets.tcp = d->http_sockets.local = d->jump.fd = -1;
+	d->state.lock_fd = d->sockets.local = d->sockets.tcp = d->http_sockets.local = -1;
 	d->args = args;
 	d->caller = geteuid();
 	code = kith_judge_load(d, &d->conf, r);
@@ -271,8 +269,7 @@ void kith_daemon_end(struct kith_daemon *d)
 		kith_log_sink(d->host.log, NULL, NULL);
 		kith_turn_stop(d);
 		kith_signals_stop(d);
-		if (d->minute.data != NULL)
-			kith_tick_stop(d);
+		kith_tick_stop(d);
 	}
 	kith_drill_end(d, "kithd stops");
 	kith_path_tests_stop(d);

@@ -21,7 +21,6 @@
 #include "daemon/drill.h"
 #include "daemon/journal.h"
 #include "daemon/limits.h"
-#include "host/renewal.h"
 #include "daemon/name_file.h"
 #include "daemon/net/bound.h"
 #include "daemon/path_tests.h"
@@ -43,9 +42,7 @@
 #include "daemon/config/setup.h"
 #include "daemon/net/transport.h"
 #include "host/identity.h"
-#include "host/netwatch.h"
-#include "host/rotation.h"
-#include "host/snapshot.h"
+#include "host/runtime.h"
 #include "query/calls/app.h"
 #include "query/request/wait.h"
 #include "query/services/directory.h"
@@ -106,14 +103,10 @@ struct kith_daemon {
 	struct kith_host_counters counters;
 	struct kith_limit_watch limit_watches[KITH_LIMITS_WATCHED];
 
-	/* Files (keep.c). */
-	struct kith_saver *saver;
-	ev_io saver_done;
-	struct kith_renewal_store renewal;
-	struct kith_rotation_store rotation;
+	/* The runtime and the files (keep.c). */
+	struct kith_runtime runtime;
+	ev_io saver_done, clock_set;
 	bool is_rotation_failing;
-	struct kith_snapshot snapshot;
-	ev_timer snapshot_timer;
 	struct kith_journal journal;
 	struct kith_stored retry_file;
 	struct {                              /* offering.c */
@@ -129,25 +122,19 @@ struct kith_daemon {
 		bool is_set_aside;            /* services.damaged records that loss */
 		char loss_hint[KITH_PATH_MAX + 64];
 	} offering;
-	ev_timer epoch_timer, certificate_timer;
-	uint32_t epoch;                       /* that the node waits for to be durable, and */
-	uint64_t epoch_token;
 	unsigned failing_files; /* how many files had an error in their last write */
 	bool is_save_failing[KITH_SAVE_COUNT];
 	char pending_settings[400]; /* the names of those that wait for a restart (reload.c) */
 
-	/* Clocks (tick.c). */
+	/* Clocks (turn.c, tick.c). */
 	ev_prepare prepare;
 	ev_check check;
-	ev_timer deadline, minute, watchdog;
+	ev_timer deadline, watchdog;
 	kith_us deadline_at;                  /* of the first one, and how late it is kept */
 	struct kith_histogram lag; /* how late the loop woke up for its timer */
-	ev_io jump;                           /* fd -1: not supported */
 	struct kith_network_problems network_problems;
 	int certificate_steps;                /* warnings of its end that were given (tick.c) */
-	bool is_clock_trusted;
-	bool was_expelled;                    /* the previous process stopped for that reason */
-	int64_t boot_unix_ms; /* by the wall clock that the node last got */
+	bool is_clock_doubted;                /* the log says that it is not synchronised */
 	bool owes_ready;                      /* the service manager missed the end of a reload */
 
 	/* Signals (stop.c, reload.c, state.c). */
@@ -181,28 +168,17 @@ KITH_MUST_USE int kith_expired_wait(struct kith_daemon *d, struct kith_setup *s,
 void kith_turn_start(struct kith_daemon *d);
 void kith_turn_stop(struct kith_daemon *d);
 
-/* tick.c: the wall clock is told to the node once a minute and when it jumps. */
+/* tick.c: the watchdog, and the reports that follow the wall clock. */
 void kith_tick_start(struct kith_daemon *d);
-/* Notices a step of the clock that the kernel did not report. */
-void kith_tick_turn(struct kith_daemon *d);
+/* The hook on_clock of the runtime. */
+void kith_tick_on_clock(void *daemon);
 void kith_tick_stop(struct kith_daemon *d);
 
-/* keep.c: what is kept in the state directory while the daemon runs. false: no thread. */
-KITH_MUST_USE bool kith_keep_start(struct kith_daemon *d, const struct kith_mid *mid);
+/* keep.c: connects the runtime (host/runtime.h) to the loop, the log and the clients. false: no thread. */
+KITH_MUST_USE bool kith_keep_start(struct kith_daemon *d);
 /* Loads the stored state, and must follow that call. `epoch` is the stored one. Returns 0, or an exit code
  * if a file cannot be read. */
 KITH_MUST_USE int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report *r);
-void kith_keep_epoch(struct kith_daemon *d, uint32_t epoch, uint64_t token);
-/* The membership changed: it is saved within a second, or up to a minute after the last time. */
-void kith_keep_changed(struct kith_daemon *d);
-/* Saves the snapshot at once if the node has a new revocation or delegation. */
-void kith_keep_trust(struct kith_daemon *d);
-/* Passes a change of the readiness to the node and its snapshot, so that a crash does not undo it. */
-void kith_keep_ready(struct kith_daemon *d);
-/* The newer certificate of this host goes into the state directory and its identity file. */
-void kith_keep_certificate(struct kith_daemon *d);
-/* It is saved now. A ticket, for kith_wait_kept(); 0: all is on disk. */
-uint64_t kith_keep_now(struct kith_daemon *d);
 /* Saves what changed and waits for it. */
 void kith_keep_stop(struct kith_daemon *d);
 

@@ -76,7 +76,7 @@ static void start_task(struct kith_daemon *d)
 	j->has_comparison = j->comparison == KITH_COMPARISON_DUE;
 	j->is_urgent = false;
 	j->busy_since = kith_clock_now();
-	kith_saver_run(d->saver, &j->task);
+	kith_saver_run(d->runtime.saver, &j->task);
 }
 
 static void start_within(struct kith_daemon *d, double after_s)
@@ -178,7 +178,7 @@ void kith_journal_record(void *daemon, const struct kith_history_entry *e)
 {
 	struct kith_daemon *d = daemon;
 
-	if (d->saver == NULL || max_bytes(d) == 0)
+	if (d->runtime.saver == NULL || max_bytes(d) == 0)
 		return;
 	add_line(&d->journal, *e);
 	/* The events of a starting cluster wait for a batch, so that they do not slow it down. */
@@ -193,7 +193,7 @@ void kith_journal_turn(struct kith_daemon *d)
 	struct kith_journal *j = &d->journal;
 	struct kith_view view;
 
-	if (j->comparison != KITH_COMPARISON_WAITS || d->saver == NULL || max_bytes(d) == 0)
+	if (j->comparison != KITH_COMPARISON_WAITS || d->runtime.saver == NULL || max_bytes(d) == 0)
 		return;
 	kith_node_view(d->host.node, &view);
 	if (!view.started || !view.joined)

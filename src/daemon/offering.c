@@ -105,7 +105,7 @@ static bool append(struct kith_daemon *d)
 	kith_buf_init(&buf, &kith_alloc_libc, KITH_OFFERS_ENTRY_MAX);
 	is_queued = kith_offers_added_entry(d->offering.offers, d->offering.asked, &buf) &&
 		    kith_kept_add(&b, (struct kith_bytes){buf.p, buf.len}) &&
-		    kith_saver_add_services(d->saver, &b, d->offering.ticket + 1);
+		    kith_saver_add_services(d->runtime.saver, &b, d->offering.ticket + 1);
 	kith_kept_batch_free(&b);
 	kith_buf_fini(&buf);
 	return is_queued;
@@ -145,7 +145,7 @@ uint64_t kith_offering_keep(struct kith_daemon *d)
 		return d->offering.ticket + 1; /* that of the next time */
 	}
 	d->offering.asked = revision;
-	kith_saver_services(d->saver, &b, ++d->offering.ticket);
+	kith_saver_services(d->runtime.saver, &b, ++d->offering.ticket);
 	return d->offering.ticket;
 }
 

@@ -46,7 +46,9 @@ static int reload(void *ctx, struct kith_rpc_time t, struct kith_rpc_said *said)
 
 static uint64_t keep(void *ctx, enum kith_rpc_keep what)
 {
-	return what == KITH_RPC_KEEP_SERVICES ? kith_offering_keep(ctx) : kith_keep_now(ctx);
+	struct kith_daemon *d = ctx;
+
+	return what == KITH_RPC_KEEP_SERVICES ? kith_offering_keep(d) : kith_snapshot_save(&d->runtime.snapshot);
 }
 
 static int dns(void *ctx, struct kith_bytes name, struct kith_bytes type, struct kith_writer *w,

@@ -118,7 +118,7 @@ void kith_services_file_unmark(struct kith_daemon *d)
 	f->marked_epoch = 0;
 	f->is_cutting = true;
 	f->cut = (struct kith_saver_task){.work = cut_mark, .done = on_cut, .ctx = d};
-	kith_saver_run(d->saver, &f->cut);
+	kith_saver_run(d->runtime.saver, &f->cut);
 }
 
 enum kith_file_result kith_services_file_read(struct kith_daemon *d, struct kith_kept_log *log,

@@ -111,8 +111,6 @@ void kith_stop_now(struct kith_daemon *d, const char *why)
 void kith_stop_revoked(struct kith_daemon *d)
 {
 	d->exit_code = 78;
-	kith_state_mark_revoked(&d->state, true);
-	kith_keep_changed(d);
 	kith_stop_now(d, "this host is revoked");
 }
 

@@ -80,7 +80,7 @@ void kith_stored_save(struct kith_daemon *d, struct kith_stored *f,
 	}
 	f->is_writing = true;
 	f->task = (struct kith_saver_task){.work = write_file, .done = on_done, .ctx = f};
-	kith_saver_run(d->saver, &f->task);
+	kith_saver_run(d->runtime.saver, &f->task);
 }
 
 enum kith_file_result kith_stored_end_read(struct kith_daemon *d, enum kith_file_result result,

@@ -59,7 +59,7 @@ static void look_at(struct kith_daemon *d, const struct kith_failover *list, str
 
 void kith_switches_turn(struct kith_daemon *d)
 {
-	if (d->switches.count == 0 || !kith_is_ready(&d->directory.readiness) ||
+	if (d->switches.count == 0 || !kith_is_ready(&d->directory) ||
 	    kith_directory_follow(&d->directory, kith_clock_now()) != 0 ||
 	    d->switches.index == d->directory.index)
 		return;

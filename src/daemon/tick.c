@@ -4,12 +4,6 @@
 #include "host/clock.h"
 #include "query/state/members.h"
 #include <stdio.h>
-#include <string.h>
-#include <sys/timerfd.h>
-#include <time.h>
-#include <unistd.h>
-
-static const double minute_s = 60.;
 
 /* Who came by a ticket goes on with the next one; nobody has to sign for it. */
 static void write_cure(const struct kith_daemon *d, const struct kith_member *self, char *cure, size_t size)
@@ -48,60 +42,21 @@ static void warn_of_end(struct kith_daemon *d)
 	d->certificate_steps = steps;
 }
 
-/* Constant while nobody sets the wall clock. */
-static int64_t boot_unix_ms(void)
+void kith_tick_on_clock(void *daemon)
 {
-	return kith_clock_unix_ms() - kith_clock_now() / KITH_MS;
-}
+	struct kith_daemon *d = daemon;
 
-static int64_t step_s(const struct kith_daemon *d)
-{
-	return (boot_unix_ms() - d->boot_unix_ms) / 1000;
-}
-
-static void tell(struct kith_daemon *d)
-{
-	bool trusted = kith_clock_is_trusted();
-
-	if (step_s(d) != 0) {
-		d->app.clock_step_s = step_s(d);
-		d->app.clock_stepped = kith_clock_now();
-	}
-	d->boot_unix_ms = boot_unix_ms();
+	d->app.clock_step_s = d->runtime.step_s;
+	d->app.clock_stepped = d->runtime.stepped_at;
 	warn_of_end(d);
-	kith_clock_report(d->host.node, trusted);
-	if (trusted == d->is_clock_trusted)
+	if (d->is_clock_doubted != d->runtime.is_clock_trusted)
 		return;
-	d->is_clock_trusted = trusted;
-	if (trusted)
-		kith_log(d->host.log, CLOCK_TRUSTED, kith_f_number("unix_ms", kith_clock_unix_ms()));
-	else
+	d->is_clock_doubted = !d->runtime.is_clock_trusted;
+	if (d->is_clock_doubted)
 		kith_log(d->host.log, CLOCK_UNTRUSTED,
 			 kith_f_text("cure", "run an NTP client; chrony needs rtcsync in chrony.conf"));
-}
-
-void kith_tick_turn(struct kith_daemon *d)
-{
-	if (step_s(d) != 0)
-		tell(d);
-}
-
-static void on_minute(struct ev_loop *loop, ev_timer *timer, int events)
-{
-	(void)loop;
-	(void)events;
-	tell(timer->data);
-}
-
-static void on_jump(struct ev_loop *loop, ev_io *io, int events)
-{
-	uint64_t count;
-
-	(void)loop;
-	(void)events;
-	(void)!read(io->fd, &count, sizeof count); /* ECANCELED */
-	kith_clock_watch(io->fd);
-	tell(io->data);
+	else
+		kith_log(d->host.log, CLOCK_TRUSTED, kith_f_number("unix_ms", kith_clock_unix_ms()));
 }
 
 static void on_watchdog(struct ev_loop *loop, ev_timer *timer, int events)
@@ -118,33 +73,16 @@ static void on_watchdog(struct ev_loop *loop, ev_timer *timer, int events)
 void kith_tick_start(struct kith_daemon *d)
 {
 	double watchdog_s = kith_notify_watchdog_s();
-	int fd = timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK | TFD_CLOEXEC);
 
-	d->boot_unix_ms = boot_unix_ms();
-	d->is_clock_trusted = true; /* an untrusted one is told now */
-	ev_timer_init(&d->minute, on_minute, minute_s, minute_s);
-	d->minute.data = d;
-	ev_timer_start(d->host.loop, &d->minute);
 	ev_init(&d->watchdog, on_watchdog);
 	d->watchdog.data = d;
 	if (watchdog_s > 0) {
 		ev_timer_set(&d->watchdog, watchdog_s, watchdog_s);
 		ev_timer_start(d->host.loop, &d->watchdog);
 	}
-	ev_io_init(&d->jump, on_jump, fd, EV_READ);
-	d->jump.data = d;
-	if (fd >= 0) {
-		kith_clock_watch(fd);
-		ev_io_start(d->host.loop, &d->jump);
-	}
-	tell(d);
 }
 
 void kith_tick_stop(struct kith_daemon *d)
 {
-	ev_timer_stop(d->host.loop, &d->minute);
 	ev_timer_stop(d->host.loop, &d->watchdog);
-	ev_io_stop(d->host.loop, &d->jump);
-	if (d->jump.fd >= 0)
-		close(d->jump.fd);
 }

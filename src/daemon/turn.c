@@ -2,10 +2,8 @@
 #include "daemon/daemon.h"
 #include "base/histogram.h"
 #include "base/time.h"
-#include "daemon/net/handover.h"
 #include "host/clock.h"
 #include "query/state/isolation.h"
-#include "query/state/members.h"
 #include <string.h>
 
 static void on_trace(struct kith_daemon *d, const struct kith_out *out)
@@ -29,19 +27,10 @@ static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 	kith_app_event(&d->app, kith_control_time(), e);
 	if (kith_events_is_own(&d->host, e))
 		kith_directory_expire(&d->directory);
-	kith_netwatch_event(d->host.netwatch, e);
-	if (e->kind == KITH_EVENT_SERVICE && kith_events_is_own(&d->host, e))
-		kith_netwatch_touch(d->host.netwatch); /* its address may decide the choice */
 	if (e->kind == KITH_EVENT_LEAVE_DONE)
 		kith_stop_left(d);
 	else if (e->kind == KITH_EVENT_REVOKED && kith_events_is_own(&d->host, e))
 		kith_stop_revoked(d);
-	else if (e->kind == KITH_EVENT_DUPLICATE) /* the state directory may be a backup */
-		kith_node_service_retract_all(d->host.node, kith_clock_now());
-	else if (e->kind == KITH_EVENT_RENEWED)
-		kith_keep_certificate(d);
-	else if (kith_snapshot_is_affected(&d->snapshot, e))
-		kith_keep_changed(d);
 }
 
 /* What the node lends is good until the next call on it: each thing is copied away or done. */
@@ -58,7 +47,6 @@ static void drain_node(struct kith_daemon *d)
 			kith_transport_output(&d->transport, &out);
 			break;
 		case KITH_OUT_PERSIST:
-			kith_keep_epoch(d, out.epoch, out.token);
 			break;
 		case KITH_OUT_EVENT:
 			on_node_event(d, &out.event);
@@ -67,66 +55,8 @@ static void drain_node(struct kith_daemon *d)
 			on_trace(d, &out);
 			break;
 		}
+		kith_runtime_output(&d->runtime, &out);
 	}
-	kith_keep_trust(d);
-}
-
-/* Seeds of a former cluster may refuse a new first host, but that host is a seed itself. */
-static bool is_refused_newcomer(const struct kith_node *node)
-{
-	bool is_refused = false;
-	struct kith_seed seed;
-
-	for (uint32_t cursor = 0; kith_node_seeds(node, &cursor, &seed);) {
-		if (seed.tried && seed.result == KITH_SEED_SELF)
-			return false;
-		is_refused |= seed.tried && (seed.result == KITH_SEED_CLOSED ||
-					     seed.result == KITH_SEED_UNTRUSTED);
-	}
-	return is_refused;
-}
-
-/* kith init writes an identity without seeds. kith join --first leaves a mark, which is wrong if the
- * signing log was incomplete. */
-static bool is_first_host(const struct kith_daemon *d)
-{
-	struct kith_member self;
-
-	kith_node_self(d->host.node, &self);
-	return (d->id.seed_count == 0 ||
-		(kith_state_is_first(d->state.path) && !is_refused_newcomer(d->host.node))) &&
-	       !kith_member_is_of_ticket(d->host.node, &self);
-}
-
-static void check_time(struct kith_daemon *d)
-{
-	const struct kith_rpc_time t = kith_control_time();
-	const struct kith_readiness_clock clock = {.unix_s = t.unix_ms / 1000,
-						   .is_trusted = d->is_clock_trusted,
-						   .step_s = d->app.clock_step_s,
-						   .stepped_at = d->app.clock_stepped};
-	struct kith_readiness *r = &d->directory.readiness;
-	const bool had_doubts = kith_readiness_doubts_view(r);
-
-	kith_readiness_check_time(r, d->host.node, t.now, clock);
-	if (had_doubts != kith_readiness_doubts_view(r))
-		kith_keep_ready(d);
-}
-
-static void update_readiness(struct kith_daemon *d)
-{
-	struct kith_readiness_inputs in;
-
-	if (kith_is_ready(&d->directory.readiness))
-		return;
-	in.is_first_host = is_first_host(d);
-	in.was_expelled = d->was_expelled;
-	in.has_unresolved_seed = kith_seeder_unresolved(d->seeder) != NULL;
-	in.is_listed_unsigned = d->directory.local != NULL;
-	if (!kith_app_update_readiness(&d->app, kith_control_time(), in))
-		return;
-	kith_keep_ready(d);
-	kith_handover_serve(d->host.loop);
 }
 
 static void update_isolation(struct kith_daemon *d)
@@ -141,14 +71,11 @@ static void update_isolation(struct kith_daemon *d)
 	kith_app_event(&d->app, t, &e);
 }
 
-static void set_deadline(struct kith_daemon *d, kith_us streams_due)
+static void set_deadline(struct kith_daemon *d, kith_us at)
 {
-	kith_us at = kith_us_min(kith_node_deadline(d->host.node), kith_rpc_deadline(d->rpc));
-
+	at = kith_us_min(at, kith_rpc_deadline(d->rpc));
 	at = kith_us_min(at, kith_app_deadline(&d->app));
 	at = kith_us_min(at, kith_httpd_deadline(d->http));
-	at = kith_us_min(at, kith_netwatch_deadline(d->host.netwatch));
-	at = kith_us_min(at, streams_due);
 	ev_timer_stop(d->host.loop, &d->deadline);
 	if (at == KITH_NEVER)
 		return;
@@ -161,18 +88,14 @@ static void set_deadline(struct kith_daemon *d, kith_us streams_due)
 static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 {
 	struct kith_daemon *d = prepare->data;
-	kith_us streams_due;
+	kith_us due;
 
 	(void)events;
 	kith_log_sink_debug(d->host.log, kith_rpc_wants_debug(d->rpc));
 	kith_node_trace(d->host.node, kith_log_wants(d->host.log, KITH_LOG_DEBUG));
-	kith_tick_turn(d);
-	kith_node_tick(d->host.node, kith_clock_now());
-	kith_netwatch_tick(d->host.netwatch);
+	kith_runtime_tick(&d->runtime);
 	kith_checker_turn(d->checker);
-	check_time(d);
 	drain_node(d); /* the history gets an event before its consequences */
-	update_readiness(d);
 	update_isolation(d);
 	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());
@@ -186,13 +109,13 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_offering_turn(d);
 	kith_journal_turn(d);
 	kith_name_file_turn(d);
-	kith_rotation_store_turn(&d->rotation, kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE));
 	kith_limits_turn(d);
-	streams_due = kith_tcp_tick(d->transport.tcp);
+	due = kith_us_min(kith_tcp_tick(d->transport.tcp), kith_path_tests_turn(d));
+	due = kith_us_min(due, kith_runtime_end_turn(&d->runtime));
 	kith_stop_look(d);
 	/* Deadlines are counted from now, not from when the loop woke up. */
 	ev_now_update(loop);
-	set_deadline(d, kith_us_min(streams_due, kith_path_tests_turn(d)));
+	set_deadline(d, due);
 }
 
 /* Datagrams come first, and this comes between them and all others who are ready: the answer to a probe

@@ -70,9 +70,3 @@ void kith_clock_reseed(struct kith_node *node)
 	kith_node_reseed(node, entropy);
 	explicit_bzero(entropy, sizeof entropy);
 }
-
-void kith_clock_report(struct kith_node *node, bool trusted)
-{
-	kith_clock_reseed(node);
-	kith_node_clock(node, kith_clock_now(), kith_clock_unix_ms(), trusted);
-}

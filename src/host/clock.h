@@ -17,7 +17,5 @@ void kith_clock_entropy(void *out, size_t len);
 /* Gives a node fresh entropy. Call it before each input that can create a key: this process may have
  * been restored from a memory snapshot since the last input. */
 void kith_clock_reseed(struct kith_node *node);
-/* Gives a node fresh entropy and the wall clock. Call it once a minute, and when the clock is set. */
-void kith_clock_report(struct kith_node *node, bool trusted);
 
 #endif

@@ -10,6 +10,8 @@ libkith_host_la_SOURCES = \
 	%D%/clock.h \
 	%D%/enrol.c \
 	%D%/enrol.h \
+	%D%/forget.c \
+	%D%/forget.h \
 	%D%/icmp.c \
 	%D%/icmp.h \
 	%D%/identity.c \
@@ -28,6 +30,8 @@ libkith_host_la_SOURCES = \
 	%D%/rotation.h \
 	%D%/route.c \
 	%D%/route.h \
+	%D%/runtime.c \
+	%D%/runtime.h \
 	%D%/saver.c \
 	%D%/saver.h \
 	%D%/seeds.c \

@@ -102,15 +102,14 @@ void kith_snapshot_follow_trust(struct kith_snapshot *s)
 	s->due = kith_us_min(s->due, kith_us_max(s->saved + gap_us, kith_clock_now()));
 }
 
-/* No event of a stranger counts, so that none can cause writes. */
-bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e)
+void kith_snapshot_saved(struct kith_snapshot *s, uint64_t ticket, bool is_stored)
 {
-	struct kith_member self;
-
-	if (e->kind != KITH_EVENT_SERVICE)
-		return e->kind <= KITH_EVENT_REAPED;
-	kith_node_self(s->node, &self);
-	return memcmp(&self.mid, &e->mid, sizeof self.mid) != 0;
+	if (is_stored) {
+		s->stored_ticket = ticket;
+		return;
+	}
+	s->is_lost = true;
+	kith_snapshot_changed(s);
 }
 
 struct restored {

@@ -16,8 +16,8 @@ struct kith_snapshot {
 	struct kith_node *node;		   /* borrowed */
 	struct kith_saver *saver;	   /* borrowed */
 	kith_us due;			   /* when to call kith_snapshot_step() */
-	bool is_lost;			   /* set it after a failed write, to rewrite the file */
-	uint64_t stored_ticket;		   /* set it after a successful write */
+	bool is_lost;			   /* the next save must rewrite the file */
+	uint64_t stored_ticket;		   /* of the last successful write */
 	enum kith_file_result read_result; /* an unread file is never written */
 
 	size_t size, live;  /* bytes in the file; bytes that were current at its last rewrite */
@@ -38,8 +38,8 @@ void kith_snapshot_changed(struct kith_snapshot *s);
 /* Schedules a save at once if the node has a new revocation or delegation, because the member that
  * sent it may not return after a power cut. Call it after each input. */
 void kith_snapshot_follow_trust(struct kith_snapshot *s);
-/* Returns whether an event changes what the snapshot holds. */
-bool kith_snapshot_is_affected(const struct kith_snapshot *s, const struct kith_event *e);
+/* A write has ended. After a failure, the next save rewrites the file. */
+void kith_snapshot_saved(struct kith_snapshot *s, uint64_t ticket, bool is_stored);
 /* Does about a millisecond of the save that is due. */
 void kith_snapshot_step(struct kith_snapshot *s);
 /* Passes all changes to the saver. Returns the token of the job that completes the file,

@@ -206,8 +206,6 @@ libkith_query_la_SOURCES = \
 	%D%/services/tally.h \
 	%D%/services/ranked.c \
 	%D%/services/ranked.h \
-	%D%/services/readiness.c \
-	%D%/services/readiness.h \
 	%D%/services/external.c \
 	%D%/services/external.h \
 	%D%/services/meta.c \

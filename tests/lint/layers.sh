@@ -48,8 +48,8 @@ doors_of() {
 	# The content and the bounds of events and queries.
 	case $1 in wire | core | cli) echo kith/broadcast.h ;; esac
 	case $1 in core) echo kith/rotation.h ;; esac
-	# Inline rules, so that an embedded member forgets a host exactly when kithd does.
-	case $1 in agent) echo query/services/forget.h ;; esac
+	# Inline rules of the event that the front ends send, and that the runtime applies.
+	case $1 in host) echo query/services/forget.h ;; esac
 	case $1 in
 	wire | files) echo kith/trust.h ;; # what an authority says of another, as a structure
 	seal | core) echo kith/kith.h kith/trust.h ;;

@@ -8,3 +8,7 @@ tests_unit_host_test_host_sockaddr_LDADD = $(host_ldadd)
 tests_unit_host_test_host_tcp_LDADD = $(host_ldadd)
 tests_unit_host_test_host_tcp_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,--wrap=kith_node_reseed \
 	-Wl,--wrap=kith_node_stream -Wl,--wrap=kith_node_stream_data -Wl,--wrap=kith_netwatch_connected
+
+unit_tests += %D%/host/test_host_forget
+tests_unit_host_test_host_forget_LDADD = libkith_host.la $(query_ldadd)
+tests_unit_host_test_host_forget_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_user_event_next

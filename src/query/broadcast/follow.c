@@ -405,7 +405,7 @@ static void prepare_senders(struct kith_broadcaster *s, struct kith_follow *f)
 	struct kith_bytes word;
 
 	if (*f->unprepared == '\0' && f->prepared_index != d->last.members &&
-	    kith_is_ready(&d->readiness)) {
+	    kith_is_ready(d)) {
 		f->prepared_index = d->last.members;
 		f->unprepared = f->from;
 	}

@@ -125,7 +125,7 @@ static void begin_round(struct kith_inquiry *q, struct kith_app *s)
 
 	memset(&q->round, 0, sizeof(q->round));
 	q->retry_at = s->t.now + q->timeout_ms * KITH_MS;
-	if (kith_is_ready(&d->readiness) && kith_directory_update(d) == 0)
+	if (kith_is_ready(d) && kith_directory_update(d) == 0)
 		pick_witnesses(q, s, witnesses);
 	query.target_count = q->round.silent;
 	if (query.target_count == 0 ||

@@ -10,6 +10,7 @@
 #include "query/state/expiry.h"
 #include "query/state/members.h"
 #include "query/state/revoked.h"
+#include <stdio.h>
 
 int kith_app_init(struct kith_app *s, const struct kith_rpc_host *host, struct kith_rpc_time t)
 {
@@ -77,19 +78,19 @@ void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kit
 	kith_waits_run(s, e);
 }
 
-bool kith_app_update_readiness(struct kith_app *s, struct kith_rpc_time t,
-			       struct kith_readiness_inputs in)
+void kith_app_set_readiness(struct kith_app *s, struct kith_rpc_time t, const char *cause)
 {
-	const struct kith_dropped_last *refusal = &s->dropped[KITH_DROPPED_CERTIFICATE];
+	struct kith_directory *d = s->host.directory;
 
 	s->t = t;
-	in.refusing_until = refusal->addr.family != 0 ? refusal->last + KITH_READY_REFUSAL_US : 0;
-	if (!kith_readiness_update(&s->host.directory->readiness, s->host.node, in, t.now))
-		return false;
-	kith_directory_expire(s->host.directory);
+	if (cause != NULL) {
+		snprintf(d->unready, sizeof(d->unready), "kithd is not ready: %s", cause);
+		return;
+	}
+	d->unready[0] = '\0';
+	kith_directory_expire(d);
 	(void)kith_changes_news(s, KITH_CHANGED_SERVICE);
 	s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_MEMBER);
-	return true;
 }
 
 static bool must_save_retries(const struct kith_app *s)
@@ -119,8 +120,6 @@ kith_us kith_app_deadline(const struct kith_app *s)
 	deadline = kith_us_min(deadline, kith_fleet_deadline(s));
 	if (s->has_work || must_save_retries(s))
 		return s->t.now;
-	if (!kith_is_ready(&s->host.directory->readiness))
-		deadline = kith_us_min(deadline, s->host.directory->readiness.due);
 	if (s->host.offers != NULL)
 		deadline = kith_us_min(deadline, kith_offers_deadline(s->host.offers));
 	return kith_us_min(deadline, kith_breakers_deadline(&s->host.directory->routing.breakers));

@@ -22,10 +22,8 @@ void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kit
  * latest. */
 void kith_app_tick(struct kith_app *s, struct kith_rpc_time t);
 kith_us kith_app_deadline(const struct kith_app *s);
-/* Call it before the tick. Returns true if the host has become ready, which wakes all watchers.
- * It fills in `refusing_until` itself. */
-bool kith_app_update_readiness(struct kith_app *s, struct kith_rpc_time t,
-			       struct kith_readiness_inputs in);
+/* Takes a changed result of kith_node_readiness(), before the tick. Becoming ready wakes all watchers. */
+void kith_app_set_readiness(struct kith_app *s, struct kith_rpc_time t, const char *cause);
 /* Returns false while an answer waits for the disk. */
 bool kith_app_is_idle(const struct kith_app *s);
 

@@ -114,7 +114,7 @@ static void write_expiry(struct kith_request *r, const struct kith_expiries *x)
 static void write_sync(struct kith_request *r, const struct kith_condition *s)
 {
 	struct kith_writer *w = &r->w;
-	const struct kith_readiness *readiness = &r->s->host.directory->readiness;
+	const struct kith_directory *d = r->s->host.directory;
 	char root[2 * sizeof(s->view.root) + 1];
 
 	kith_write_key_map(w, "sync");
@@ -123,8 +123,8 @@ static void write_sync(struct kith_request *r, const struct kith_condition *s)
 	kith_write_key_age_ms(r, "synced_age_ms", s->view.synced);
 	kith_hex_write(s->view.root, sizeof(s->view.root), root);
 	kith_write_key_text(w, "root", root);
-	kith_write_key_bool(w, "ready", kith_is_ready(readiness));
-	kith_write_key_text(w, "ready_message", kith_is_ready(readiness) ? "" : readiness->cause);
+	kith_write_key_bool(w, "ready", kith_is_ready(d));
+	kith_write_key_text(w, "ready_message", d->unready);
 	kith_write_end(w);
 }
 

@@ -83,10 +83,10 @@ static void write_news(struct kith_request *r, struct kith_watcher *w, bool may_
 {
 	const struct kith_directory *d = r->s->host.directory;
 
-	w->was_ready = kith_is_ready(&d->readiness);
+	w->was_ready = kith_is_ready(d);
 	w->index = d->index;
 	if (!w->was_ready)
-		kith_write_key_text(&r->w, "cause", d->readiness.cause);
+		kith_write_key_text(&r->w, "cause", d->unready);
 	kith_write_key_array(&r->w, "batches");
 	w->is_armed = (!w->was_ready || write_batches(r, w)) && may_arm;
 	kith_write_end(&r->w);
@@ -123,7 +123,7 @@ void kith_watchers_push(struct kith_app *s, struct kith_conns *conns)
 	const struct kith_directory *d = s->host.directory;
 
 	kith_feeds_update(s);
-	if (!kith_is_ready(&d->readiness) || conns->pushed == s->feeds.changes + d->index)
+	if (!kith_is_ready(d) || conns->pushed == s->feeds.changes + d->index)
 		return;
 	conns->pushed = s->feeds.changes + d->index;
 	for (struct kith_conn *c = NULL; (c = kith_conn_next(conns, c)) != NULL;)

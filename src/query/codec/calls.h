@@ -13,7 +13,7 @@
  * index     rises with every visible change of a member; starts at unix ms
  * age_ms    since a round of ours was last answered, how old the view may be; null: never
  * isolated  more than a third of the members failed: this host may be the one that is cut off
- * ready     false until the host is ready (query/services/readiness.h), then absent. Until then a
+ * ready     false until the host is ready (kith_node_readiness()), then absent. Until then a
  *           call that lists services or denies a member fails with not_ready, and adds "index"
  * hint      the command or setting that helps, or ""
  * temporary in "error": why the same request may succeed later (base/refusals.h); else absent

@@ -40,7 +40,7 @@ void kith_write_envelope(struct kith_request *r, bool is_ok)
 	kith_write_key_u64(&r->w, "index", r->index != 0 ? r->index : r->s->host.directory->index);
 	kith_write_key_age_ms(r, "age_ms", view.answered);
 	kith_write_key_bool(&r->w, "isolated", r->s->is_isolated);
-	if (!kith_is_ready(&r->s->host.directory->readiness))
+	if (!kith_is_ready(r->s->host.directory))
 		kith_write_key_bool(&r->w, "ready", false);
 }
 
@@ -117,10 +117,10 @@ bool kith_reply_if_unready(struct kith_request *r)
 {
 	const struct kith_directory *d = r->s->host.directory;
 
-	if (kith_is_ready(&d->readiness))
+	if (kith_is_ready(d))
 		return false;
 	r->temporary = KITH_TEMPORARY_NOT_READY;
-	kith_reply_error(r, KITH_CALL_NOT_READY, d->readiness.cause,
+	kith_reply_error(r, KITH_CALL_NOT_READY, d->unready,
 			 "see kith status; to wait for it: kith wait ready");
 	kith_write_key_u64(&r->w, "index", d->index);
 	kith_reply_end(r);

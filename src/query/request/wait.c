@@ -91,7 +91,7 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 
 static void step_ready(struct kith_request *r)
 {
-	if (kith_wait_is_over(r) || kith_is_ready(&r->s->host.directory->readiness))
+	if (kith_wait_is_over(r) || kith_is_ready(r->s->host.directory))
 		kith_wait_end(r);
 }
 
@@ -99,7 +99,7 @@ bool kith_wait_for_ready(struct kith_request *r)
 {
 	static const struct kith_wait_kind kind = {.step = step_ready};
 
-	r->was_held = !r->was_held && !kith_is_ready(&r->s->host.directory->readiness);
+	r->was_held = !r->was_held && !kith_is_ready(r->s->host.directory);
 	if (r->was_held)
 		kith_wait(r, &kind, KITH_RPC_READY_WAIT);
 	return r->was_held;

@@ -22,7 +22,6 @@
 #include "query/services/admitted.h"
 #include "query/services/alone.h"
 #include "query/services/families.h"
-#include "query/services/readiness.h"
 #include "query/services/routing.h"
 #include "query/services/sieve.h"
 #include <kith/kith.h>
@@ -80,7 +79,7 @@ struct kith_directory {
 	struct kith_admitted admitted;
 	struct kith_alone alone;
 	struct kith_families families;
-	struct kith_readiness readiness;
+	char unready[128]; /* why the front ends give only temporary failures; empty while ready */
 	struct kith_routing routing;
 	struct kith_sieves sieves;
 	struct kith_link to_review; /* members whose instances changed (review.h) */
@@ -120,6 +119,10 @@ void kith_directory_expire(struct kith_directory *d);
 /* Lists the local node and its services although the node cannot start and sign them. Each call
  * refreshes them; it has no effect once the node has started. */
 void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_offers *local);
+static inline bool kith_is_ready(const struct kith_directory *d)
+{
+	return d->unready[0] == '\0';
+}
 /* Whether an update would do nothing. */
 bool kith_directory_is_current(const struct kith_directory *d);
 /* The next index, for something that happened now and is told elsewhere (query/state/changes.h). */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * query/services/forget.h: the content of the event that makes every host forget a member, and the
- * rules for applying it. It has no source file, because the agent applies the event too.
+ * rules for applying it. It has no source file, because host/forget.c applies the event.
  */
 #ifndef KITH_QUERY_FORGET_H
 #define KITH_QUERY_FORGET_H

@@ -25,7 +25,7 @@
 	  m->state.view.isolated) \
 	X(joined, "1 once this host has synchronised with the cluster", m->state.view.joined) \
 	X(ready, "1 once this host knows enough to answer for the cluster", \
-	  kith_is_ready(&m->s->host.directory->readiness)) \
+	  kith_is_ready(m->s->host.directory)) \
 	X(view_digest, "digest of all members and services; equal on hosts with the same view", \
 	  view_digest(m)) \
 	X(answered_timestamp_seconds, "when another member last answered", unix_s(m, m->state.view.answered)) \

@@ -455,10 +455,10 @@ static void open_breakers(struct kith_condition *s)
 /* A note, because every start passes through it, and a failed seed is a problem of its own. */
 static void not_ready(struct kith_condition *s)
 {
-	const struct kith_readiness *r = &s->app->host.directory->readiness;
+	const struct kith_directory *d = s->app->host.directory;
 
-	if (!kith_is_ready(r))
-		kith_problem(s, KITH_PROBLEM(NOT_READY), "%s", r->cause);
+	if (!kith_is_ready(d))
+		kith_problem(s, KITH_PROBLEM(NOT_READY), "%s", d->unready);
 }
 
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)

@@ -133,6 +133,6 @@ void kith_problems_of_services(struct kith_condition *s)
 		withheld_services(s, host->offers);
 		failing_checks(s, kith_offers_checks(host->offers));
 	}
-	if (kith_is_ready(&host->directory->readiness))
+	if (kith_is_ready(host->directory))
 		unavailable_services(s, host->directory);
 }

@@ -38,7 +38,7 @@ static enum kith_call_state verdict(const struct kith_condition *s, const struct
 		return KITH_CALL_STATE_ISOLATED;
 	if (tally->count > 0)
 		return KITH_CALL_STATE_DEGRADED;
-	if (!kith_is_ready(&s->app->host.directory->readiness))
+	if (!kith_is_ready(s->app->host.directory))
 		return KITH_CALL_STATE_JOINING;
 	if (s->others == 0)
 		return s->is_seed_open ? KITH_CALL_STATE_JOINING : KITH_CALL_STATE_ALONE;

@@ -82,7 +82,7 @@ static void a_failure_finds_space_in_memory(void **state)
 	d.source.path = tmpdir_write(&dir, "kith.conf", "");
 	assert_int_equal(kith_conf_load(&d.conf, &d.source, &report), 0);
 	kith_journal_start(&d);
-	d.saver = (struct kith_saver *)&d;
+	d.runtime.saver = (struct kith_saver *)&d;
 	d.journal.busy_since = 0;
 	while (d.journal.lost == 0)
 		kith_journal_record(&d, churn);

@@ -40,24 +40,24 @@ static void a_change_during_a_write_is_written_too(void **state)
 	tmpdir_make(&dir);
 	assert_int_equal(kith_state_open(&d.state, dir.path, &report), KITH_FILE_OK);
 	d.host.loop = ev_loop_new(0);
-	d.saver = kith_saver_new(dir.path, &mid, NULL, NULL);
-	assert_non_null(d.saver);
+	d.runtime.saver = kith_saver_new(dir.path, &mid, NULL, NULL);
+	assert_non_null(d.runtime.saver);
 	/* The first write counts as unfinished until the loop collects its result. */
 	value = 1;
 	kith_stored_save(&d, &file, &kind);
 	value = 2;
 	kith_stored_save(&d, &file, &kind);
 	while (file.is_writing) {
-		struct pollfd done = {.fd = kith_saver_fd(d.saver), .events = POLLIN};
+		struct pollfd done = {.fd = kith_saver_fd(d.runtime.saver), .events = POLLIN};
 
 		assert_int_equal(poll(&done, 1, PATIENCE_MS), 1);
-		kith_saver_collect(d.saver);
+		kith_saver_collect(d.runtime.saver);
 		ev_run(d.host.loop, 0);
 	}
 	value = 0;
 	assert_int_equal(kith_stored_restore(&d, &kind, &report), KITH_FILE_OK);
 	assert_int_equal(value, 2);
-	kith_saver_free(&d.saver);
+	kith_saver_free(&d.runtime.saver);
 	ev_loop_destroy(d.host.loop);
 	kith_state_close(&d.state);
 	tmpdir_remove(&dir);

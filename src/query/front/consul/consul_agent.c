@@ -417,7 +417,7 @@ static void datacenters(struct kith_http_call *c)
 /* A host that is not ready has neither leader nor peers, like a Consul server before its election. */
 static bool is_peer(const struct kith_http_call *c, const struct kith_member *m)
 {
-	return kith_is_ready(&c->host->directory->readiness) && m->status != KITH_STATUS_FAILED &&
+	return kith_is_ready(c->host->directory) && m->status != KITH_STATUS_FAILED &&
 	       m->status != KITH_STATUS_LEFT && m->addr_count > 0 &&
 	       kith_consul_is_in_zone(m, kith_consul_zone(c));
 }

@@ -118,7 +118,7 @@ static unsigned find(struct kith_dns *dns, kith_us now, const struct kith_dns_qu
 	kith_dns_name_claim(&a->meaning, &q->name, a->set.networks, a->set.network_count);
 	if (a->meaning.kind == KITH_DNS_FOREIGN)
 		return KITH_DNS_REFUSED;
-	if (!kith_is_ready(&a->directory->readiness) || kith_directory_follow(a->directory, now) != 0) {
+	if (!kith_is_ready(a->directory) || kith_directory_follow(a->directory, now) != 0) {
 		const bool is_outside = a->meaning.kind == KITH_DNS_REVERSE && !a->meaning.is_in_network;
 
 		return is_outside && q->recursion_available && q->recursion_desired ? KITH_DNS_REFUSED

@@ -57,13 +57,13 @@ void kith_http_wait(struct kith_http_call *c, kith_us until)
 
 bool kith_http_require_ready(struct kith_http_call *c, unsigned status, const char *prefix)
 {
-	const struct kith_readiness *readiness = &c->host->directory->readiness;
+	const struct kith_directory *d = c->host->directory;
 
-	if (kith_is_ready(readiness))
+	if (kith_is_ready(d))
 		return true;
 	if (!kith_wait_for_ready(&c->r)) {
 		kith_http_say(c, status, prefix);
-		kith_buf_add(&c->body, readiness->cause, strlen(readiness->cause));
+		kith_buf_add(&c->body, d->unready, strlen(d->unready));
 	}
 	return false;
 }

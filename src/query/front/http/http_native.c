@@ -344,7 +344,7 @@ void kith_http_native(struct kith_http_call *c)
 	if (m->watch != KITH_WATCH_NONE) {
 		(void)!kith_directory_follow(c->host->directory, c->t.now);
 		/* A long poll on an incomplete view would only delay its failure. */
-		if ((!m->needs_view || kith_is_ready(&c->host->directory->readiness)) && waits(c, m))
+		if ((!m->needs_view || kith_is_ready(c->host->directory)) && waits(c, m))
 			return;
 		/* The row answers with what is so now, and an older index would wake for that once more. */
 		(void)!kith_directory_update(c->host->directory);

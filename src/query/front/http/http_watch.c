@@ -22,7 +22,7 @@ static const char limit_hint[] = "follow several services with one pattern, or u
 bool kith_http_watch_is_due(const struct kith_http_call *c)
 {
 	return c->watch.feed->is_broken ||
-	       (kith_is_ready(&c->host->directory->readiness) && kith_watch_has_news(&c->watch));
+	       (kith_is_ready(c->host->directory) && kith_watch_has_news(&c->watch));
 }
 
 void kith_http_watch_close(struct kith_http_call *c)
@@ -85,7 +85,7 @@ static void write_comment(struct kith_buf *body, const char *text)
 
 static void answer(struct kith_http_call *c)
 {
-	const struct kith_readiness *readiness = &c->host->directory->readiness;
+	const struct kith_directory *d = c->host->directory;
 
 	if (c->watch.feed->is_broken) {
 		refuse_full(&c->r);
@@ -95,10 +95,10 @@ static void answer(struct kith_http_call *c)
 	kith_http_header(c, "Cache-Control", "no-store");
 	/* Without this, nginx holds the events until its buffer is full. */
 	kith_http_header(c, "X-Accel-Buffering", "no");
-	if (kith_is_ready(readiness))
+	if (kith_is_ready(d))
 		write_events(c);
 	else
-		write_comment(&c->body, readiness->cause);
+		write_comment(&c->body, d->unready);
 }
 
 /* The feeds are few and shared, so one application must not take them all. */

@@ -242,10 +242,14 @@ bool kith_rpc_is_idle(const struct kith_rpc *s)
 void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kith_event *e)
 {
 	s->app->t = t;
-	if (e->kind == KITH_EVENT_FAILED || e->kind == KITH_EVENT_LEFT)
-		s->serf.has_new_failure = true;
 	if (e->kind <= KITH_EVENT_REAPED && !kith_forced_hides(&s->serf, e))
 		kith_stream_event(&s->serf, e);
+}
+
+void kith_rpc_forgetting(struct kith_rpc *s, const struct kith_broadcast *e, const struct kith_member *m,
+			 bool is_prune)
+{
+	kith_forced_forgetting(&s->serf, e, m, is_prune);
 }
 
 void kith_rpc_log(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_level level,
@@ -277,7 +281,6 @@ void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 	kith_stream_tick(&s->serf);
 	while (kith_user_events_next(&s->broadcasts, &e))
 		kith_forced_event_in(&s->serf, &e);
-	kith_forced_retry(&s->serf);
 	kith_follow_tick(&s->broadcasts);
 	kith_respond_tick(&s->broadcasts);
 	kith_queries_tick(&s->broadcasts);

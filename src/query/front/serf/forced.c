@@ -94,43 +94,18 @@ void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
 	    kith_forget_event_allowed(s->app->host.node, e->certificate->issuer,
 				      kith_forced_at(s, i)))
 		prune(s, i);
-	if (!kith_forget_event_member(s->app->host.node, &f, &m))
-		return;
-	if (!kith_forget_event_allowed(s->app->host.node, e->certificate->issuer, &m)) {
+	if (kith_forget_event_member(s->app->host.node, &f, &m) &&
+	    !kith_forget_event_allowed(s->app->host.node, e->certificate->issuer, &m))
 		kith_sending_log(s->app, KITH_RPC_WARN,
 				 "a ticket's host cannot remove an admitted member: ignoring", e);
-		return;
-	}
-	if (!kith_can_forget(&m)) {
-		if (s->early_index == 0)
-			s->early_index = e->index;
-		return;
-	}
-	if (!f.is_prune)
-		list_as_left(s, &m);
-	kith_sending_log(s->app, KITH_RPC_INFO, "applying", e);
-	if (kith_node_forget(s->app->host.node, s->app->t.now, &f.mid) != 0 &&
-	    kith_forced_find(s, &f.mid, &i))
-		kith_forced_remove(s, i);
-	/* After a crash, no peer could correct a snapshot that still lists the member. */
-	if (s->app->host.keep != NULL)
-		(void)s->app->host.keep(s->app->host.ctx, KITH_RPC_KEEP_MEMBERS);
 }
 
-/* Each host declares a failure at its own time, so an event can arrive before that. The node
- * stores events for an hour; applying one again changes nothing. */
-void kith_forced_retry(struct kith_serf *s)
+void kith_forced_forgetting(struct kith_serf *s, const struct kith_broadcast *e,
+			    const struct kith_member *m, bool is_prune)
 {
-	const uint64_t first = s->has_new_failure ? s->early_index : 0;
-	struct kith_broadcast e;
-
-	s->has_new_failure = false;
-	if (first == 0)
-		return;
-	s->early_index = 0;
-	for (e.index = first - 1; kith_node_user_event_next(s->app->host.node, e.index, &e);)
-		if (!e.expired)
-			kith_forced_event_in(s, &e);
+	if (!is_prune)
+		list_as_left(s, m);
+	kith_sending_log(s->app, KITH_RPC_INFO, "applying", e);
 }
 
 bool kith_forced_hides(struct kith_serf *s, const struct kith_event *e)

@@ -32,8 +32,6 @@ struct kith_serf {
 
 	struct kith_forced *forced; /* owned array, oldest first (forced_list.c) */
 	uint32_t forced_count, forced_room;
-	uint64_t early_index; /* the first force-leave event whose member is still up here, or 0 */
-	bool has_new_failure; /* a member failed or left since kith_forced_retry() */
 
 	struct kith_log_line lines[KITH_RPC_LOG_LINES]; /* a ring (monitor.c) */
 	uint32_t line_first, line_count;
@@ -59,10 +57,11 @@ void kith_serf_monitor(struct kith_request *r);
 void kith_monitor_log(struct kith_serf *s, enum kith_rpc_level level, int64_t unix_ms, const char *text);
 
 void kith_serf_force_leave(struct kith_request *r); /* forced.c */
-/* Applies the force-leave of another host; ignores any other event. */
+/* Prunes the list by the force-leave of another host; ignores any other event. */
 void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e);
-/* Applies the force-leaves that arrived before their member failed here. */
-void kith_forced_retry(struct kith_serf *s);
+/* See kith_rpc_forgetting(). */
+void kith_forced_forgetting(struct kith_serf *s, const struct kith_broadcast *e,
+			    const struct kith_member *m, bool is_prune);
 /* Returns whether a member event is the result of a force-leave, which streams already have. */
 bool kith_forced_hides(struct kith_serf *s, const struct kith_event *e);
 

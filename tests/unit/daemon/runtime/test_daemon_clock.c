@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The daemon's timers do not depend on the date. */
-#include "daemon/daemon.h"
 #include "host/clock.h"
+#include "host/snapshot.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,16 +25,12 @@ static void the_clock_watch_has_no_fixed_date(void **state)
 
 static void snapshots_are_spaced_by_uptime(void **state)
 {
-	static struct kith_daemon d;
+	struct kith_snapshot s = {.saved = kith_clock_now(), .gap = 60 * KITH_SECOND};
 
 	(void)state;
-	d.host.loop = ev_loop_new(EVFLAG_NOENV);
-	d.snapshot.saved = kith_clock_now();
-	d.snapshot.gap = 60 * KITH_SECOND;
-	d.snapshot.due = d.snapshot.saved + 300 * KITH_SECOND;
-	kith_keep_changed(&d);
-	assert_in_range((int)ev_timer_remaining(d.host.loop, &d.snapshot_timer), 30, 60);
-	ev_loop_destroy(d.host.loop);
+	s.due = s.saved + 300 * KITH_SECOND;
+	kith_snapshot_changed(&s);
+	assert_in_range((s.due - kith_clock_now()) / KITH_SECOND, 30, 60);
 }
 
 int main(void)

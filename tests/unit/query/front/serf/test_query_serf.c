@@ -311,34 +311,6 @@ static void an_empty_body_is_ignored_where_none_is_due(void **state)
 	}
 }
 
-/* The fake node's only authority has the id 0, so any other issuer is a ticket. */
-static void a_tickets_host_removes_no_admitted_member(void **state)
-{
-	struct kith_serf serf = {.app = &w.app};
-	struct kith_certificate sender = {.name = "sender"};
-	uint8_t payload[25] = {[24] = 1};
-	const struct kith_broadcast event = {
-		.content = {.name = kith_bytes_of("_serf_force-leave"),
-			    .payload = {payload, sizeof(payload)}},
-		.certificate = &sender};
-
-	(void)state;
-	w.node->has_authority = true;
-	for (uint8_t kinds = 0; kinds < 4; kinds++) {
-		const uint32_t before = w.node->count;
-		struct kith_member *m = fake_node_add(w.node, "ci", KITH_STATUS_FAILED, 0);
-
-		m->epoch = m->seq = 0;
-		m->issuer[0] = kinds & 1;
-		sender.issuer[0] = kinds & 2;
-		memcpy(payload, &m->mid, sizeof(m->mid));
-		w.kept = KITH_RPC_KEEP_SERVICES;
-		kith_forced_event_in(&serf, &event);
-		assert_int_equal(w.node->count, before + (kinds == 2));
-		assert_int_equal(w.kept == KITH_RPC_KEEP_MEMBERS, kinds != 2); /* stored at once */
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -354,7 +326,6 @@ int main(void)
 		TEST(stats_are_texts_in_groups),
 		TEST(statuses_have_serfs_words),
 		TEST(an_empty_body_is_ignored_where_none_is_due),
-		TEST(a_tickets_host_removes_no_admitted_member),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
