@@ -20,6 +20,7 @@
 
 bool kith_own_offers_init(struct kith_node *n)
 {
+	n->offers->grace_us = KITH_SERVICE_FORMER;
 	return kith_timer_init(n, &n->offers->timer, KITH_TIMER_OFFER, NULL);
 }
 
@@ -122,6 +123,27 @@ static void count_deletion(struct kith_node *n)
 		os->inventory_at = n->now;
 }
 
+/* A page removes the services of earlier epochs too, so even one for deletions waits for the clients. */
+static kith_us inventory_due_at(const struct kith_node *n)
+{
+	const struct kith_local_services *os = n->offers;
+
+	if (os->owed_pages != 0)
+		return kith_us_add(n->own->started_at, os->grace_us);
+	return os->deletions > 0 ? os->inventory_at : KITH_NEVER;
+}
+
+/* Lists the offered records, signed or not. Returns the body's length, or 0 if they do not fit. */
+static size_t write_page(const struct kith_local_services *os, int page, uint8_t body[KITH_PARTS_BODY])
+{
+	size_t len = kith_inventory_begin(body, page);
+
+	for (uint32_t i = 0; i < os->count && len > 0; i++)
+		if (!os->table[i].is_withdrawn)
+			len = kith_inventory_add(body, len, os->table[i].key);
+	return len;
+}
+
 /* Signs the outdated pages if they are due, as far as rate and memory allow. Returns whether it did any. */
 static bool sign_inventory(struct kith_node *n)
 {
@@ -130,20 +152,28 @@ static bool sign_inventory(struct kith_node *n)
 	bool is_news = false;
 	uint32_t pages;
 
-	if (os->deletions == 0 || n->now < os->inventory_at)
+	if (n->now < inventory_due_at(n))
 		return false;
-	pages = kith_inventory_outdated(kith_catalogue_of(n, n->own->peer));
+	/* Digests omit pages, so only the member record can make a sync notice an empty set. */
+	if (os->owed_pages != 0 && os->count == os->withdrawn) {
+		os->owed_pages = 0;
+		kith_own_offers_retract_all(n);
+	}
+	pages = os->owed_pages | kith_inventory_outdated(kith_catalogue_of(n, n->own->peer));
+	if (pages != 0 && write_page(os, 0, body) > 0)
+		pages = 1;
 	for (int page = 0; page < KITH_INVENTORY_PAGES; page++) {
-		const size_t len = kith_inventory_write(kith_catalogue_of(n, n->own->peer), page, body);
+		const size_t len = (pages & 1u << page) != 0 ? write_page(os, page, body) : 0;
 
-		if ((pages & 1u << page) == 0 || len == 0)
+		if (len == 0)
 			continue;
 		if (!kith_bucket_has(&os->all, n->now, KITH_SERVICE_RATE, KITH_SERVICE_URGENT_BURST) ||
 		    !publish(n, (struct kith_bytes){body, len}, KITH_LANE_SERVICE))
 			return is_news;
+		os->owed_pages &= ~(1u << page);
 		is_news = true;
 	}
-	os->deletions = 0;
+	os->deletions = os->owed_pages = 0;
 	return is_news;
 }
 
@@ -177,6 +207,8 @@ static void begin_epoch(struct kith_node *n)
 
 	n->offers->epoch = n->own->epoch;
 	n->offers->seq = n->offers->deletions = 0;
+	/* A host that has lost its epoch moves to a higher one as soon as it learns of the old one. */
+	n->offers->owed_pages = n->own->epoch > 1 ? KITH_INVENTORY_EIGHTHS : 0;
 	for (i = 0; i < n->offers->count; i++) {
 		n->offers->table[i].is_said = false;
 		become_due(n, &n->offers->table[i]);
@@ -186,18 +218,16 @@ static void begin_epoch(struct kith_node *n)
 /* Returns when to try again the records that wait, for their rate or for memory. */
 static kith_us retry_at(const struct kith_node *n)
 {
+	const kith_us next_token_at = kith_us_add(n->now, KITH_SECOND / KITH_SERVICE_RATE);
 	kith_us wait_us = KITH_NEVER;
 
 	for (uint32_t i = 0; i < n->offers->count; i++) {
 		if (n->offers->table[i].is_urgent)
-			return kith_us_add(n->now, KITH_SECOND / KITH_SERVICE_RATE);
+			return next_token_at;
 		if (n->offers->table[i].is_due)
 			wait_us = KITH_SECOND;
 	}
-	if (n->offers->deletions > 0)
-		wait_us = kith_us_min(wait_us, kith_us_max(n->offers->inventory_at - n->now,
-							   KITH_SECOND / KITH_SERVICE_RATE));
-	return kith_us_add(n->now, wait_us);
+	return kith_us_min(kith_us_add(n->now, wait_us), kith_us_max(inventory_due_at(n), next_token_at));
 }
 
 static void sign_due(struct kith_node *n, bool is_last_chance)
@@ -232,6 +262,14 @@ void kith_own_offers_sign(struct kith_node *n)
 void kith_own_offers_flush(struct kith_node *n)
 {
 	sign_due(n, true);
+}
+
+void kith_own_offers_retract_all(struct kith_node *n)
+{
+	if ((n->own->body.flags & KITH_MEMBER_RETRACTS) != 0)
+		return;
+	n->own->body.flags |= KITH_MEMBER_RETRACTS;
+	kith_own_sign(n, KITH_OWN_TAGS);
 }
 
 bool kith_own_offers_are_spreading(const struct kith_node *n)

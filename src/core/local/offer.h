@@ -8,7 +8,8 @@
  *
  * A body that says the same again is no news. One that changes again and again is signed once a second
  * after the first few times, with what it says then; all together as fast as others take them. Each life
- * signs all of them anew.
+ * signs all of them anew. Once the clients have had time to register again, it also signs its inventory,
+ * which ends the other services of earlier lives.
  *
  * Bad news is a change to a worse state; see core/services/severity.h. It is urgent:
  * - It is signed first, and may go beyond the burst of other changes, up to the receivers' limit.
@@ -47,6 +48,8 @@ struct kith_local_services {
 	uint32_t seq;       /* of the last record of a service in it */
 	uint32_t deletions; /* signed since the last inventory (core/services/inventory.h) */
 	kith_us inventory_at; /* when the next is due, if there are any */
+	uint32_t owed_pages;  /* a bit for each page that is still to be signed after the restart */
+	kith_us grace_us;     /* those pages wait so long after the start */
 	struct kith_bucket all;
 	struct kith_bucket trickle; /* lets one other change a second pass while `all` is overdrawn */
 	struct kith_timer timer;
@@ -67,6 +70,8 @@ KITH_MUST_USE int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)
 void kith_own_offers_sign(struct kith_node *n);
 /* Signs all bad news that still waits, whatever the rate. Call it before the node announces a restart. */
 void kith_own_offers_flush(struct kith_node *n);
+/* Sets KITH_MEMBER_RETRACTS in the member record; see kith_node_service_retract_all(). */
+void kith_own_offers_retract_all(struct kith_node *n);
 /* Returns whether the local node's bad news is still in the gossip queue. */
 bool kith_own_offers_are_spreading(const struct kith_node *n);
 /* Returns how many records wait for their rate: all, or with a key those of that service. */

@@ -479,8 +479,8 @@ static int restore_service(struct kith_node *n, const struct head *h, struct kit
 	if ((is_former ? owner_epoch : head.epoch) != owner->record->epoch ||
 	    owner->status == KITH_STATUS_LEFT || !kith_catalogue_is_news(n, owner, body.p, head.seq, raw))
 		return KITH_EREPLAY;
-	if (!is_former && !is_deleted &&
-	    kith_inventory_omits(kith_catalogue_of(n, owner), body.p, head.seq))
+	if (!is_deleted &&
+	    kith_inventory_omits(kith_catalogue_of(n, owner), body.p, is_former ? 0 : head.seq))
 		return KITH_EREPLAY;
 	if (!kith_catalogue_has_room(n, owner, body.p, head.seq, is_deleted))
 		return KITH_EFULL;

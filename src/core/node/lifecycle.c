@@ -62,10 +62,14 @@ void kith_lifecycle_persisted(struct kith_node *n, uint64_t token)
 void kith_node_service_retract_all(struct kith_node *n, kith_us now)
 {
 	kith_core_enter(n, now);
-	if ((n->own->body.flags & KITH_MEMBER_RETRACTS) != 0)
-		return;
-	n->own->body.flags |= KITH_MEMBER_RETRACTS;
-	kith_own_sign(n, KITH_OWN_TAGS);
+	kith_own_offers_retract_all(n);
+}
+
+void kith_node_service_grace(struct kith_node *n, kith_us now, kith_us grace_us)
+{
+	kith_core_enter(n, now);
+	n->offers->grace_us = kith_us_max(0, kith_us_min(grace_us, KITH_SERVICE_FORMER));
+	kith_own_offers_sign(n);
 }
 
 void kith_node_retain_failed(struct kith_node *n, bool on)

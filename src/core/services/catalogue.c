@@ -352,15 +352,16 @@ static void make_room(struct kith_node *n, const struct kith_peer *owner,
 		kith_leaf_renew(n, loser);
 }
 
-/* Removes the live records that a new page omits. The timer removes the deletions that waited for it. */
+/* Removes the live and former records that a new page omits. The timer removes the deletions that waited
+ * for it. */
 static void apply_inventory(struct kith_node *n, const struct kith_peer *owner,
 			    struct kith_service_entries *os)
 {
 	for (uint32_t at = os->count; at-- > 0;) {
 		struct kith_service_entry *o = &os->table[at];
 
-		if (!o->is_former && !kith_offer_is_deleted(o) &&
-		    kith_inventory_omits(os, o->record->key, o->record->seq))
+		if (!kith_offer_is_deleted(o) &&
+		    kith_inventory_omits(os, o->record->key, o->is_former ? 0 : o->record->seq))
 			expire(n, owner, os, o);
 	}
 	kith_catalogue_wake_at(n, owner, n->now);

@@ -16,9 +16,9 @@
  *
  * An owner that starts anew signs all that it offers again, and until that has come what it offered before
  * stays: as former, for KITH_SERVICE_FORMER, so that an upgrade rolled over the cluster takes no service
- * out of any answer. An owner that has lost its list of them retracts them all, and they then stay only
- * until the services that it still offers have had time to arrive. Former and deleted ones are no part of
- * the owner's leaf: others may have forgotten them.
+ * out of any answer. The owner's inventory removes those that it no longer offers. If the owner retracts
+ * them all, they stay only until the services that it still offers have had time to arrive. Former and
+ * deleted ones are no part of the owner's leaf: others may have forgotten them.
  *
  * A service that was told in parts (core/services/parts.h) is listed as the last whole that there was of
  * it.

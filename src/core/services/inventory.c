@@ -3,11 +3,7 @@
 
 #include <string.h>
 
-enum {
-	LAST_BYTE = KITH_SERVICE_KEY - 1,
-	HEAD_BYTES = KITH_SERVICE_KEY + 1,
-	KEYS_PER_PAGE = (KITH_PARTS_BODY - HEAD_BYTES) / KITH_SERVICE_KEY
-};
+enum { LAST_BYTE = KITH_SERVICE_KEY - 1, HEAD_BYTES = KITH_SERVICE_KEY + 1 };
 
 int kith_inventory_page(const uint8_t key[KITH_SERVICE_KEY])
 {
@@ -79,27 +75,24 @@ uint32_t kith_inventory_outdated(const struct kith_service_entries *os)
 		    kith_inventory_seq(os, s->key) < s->seq)
 			pages |= 1u << kith_inventory_page_for(s->key);
 	}
-	return pages != 0 && kith_catalogue_live(os) <= KEYS_PER_PAGE ? 1 : pages;
+	return pages;
 }
 
-size_t kith_inventory_write(const struct kith_service_entries *os, int page,
-			    uint8_t body[KITH_PARTS_BODY])
+size_t kith_inventory_begin(uint8_t body[KITH_PARTS_BODY], int page)
 {
-	size_t len = HEAD_BYTES;
-
 	memset(body, 0, LAST_BYTE);
 	body[LAST_BYTE] = (uint8_t)page;
 	body[KITH_SERVICE_KEY] = KITH_INVENTORY_FLAGS;
-	for (uint32_t i = 0; i < os->count; i++) {
-		const struct kith_service_entry *o = &os->table[i];
+	return HEAD_BYTES;
+}
 
-		if (o->is_former || kith_offer_is_deleted(o) ||
-		    (page != 0 && kith_inventory_page_for(o->record->key) != page))
-			continue;
-		if (len + KITH_SERVICE_KEY > KITH_PARTS_BODY)
-			return 0;
-		memcpy(body + len, o->record->key, KITH_SERVICE_KEY);
-		len += KITH_SERVICE_KEY;
-	}
-	return len;
+size_t kith_inventory_add(uint8_t body[KITH_PARTS_BODY], size_t len,
+			  const uint8_t key[KITH_SERVICE_KEY])
+{
+	if (body[LAST_BYTE] != 0 && body[LAST_BYTE] != kith_inventory_page_for(key))
+		return len;
+	if (len + KITH_SERVICE_KEY > KITH_PARTS_BODY)
+		return 0;
+	memcpy(body + len, key, KITH_SERVICE_KEY);
+	return len + KITH_SERVICE_KEY;
 }

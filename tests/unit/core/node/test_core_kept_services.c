@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: ISC */
+#include "base/bytes.h"
+#include "core/services/inventory.h"
 #include "unit/core/core_disk.h"
 #include "unit/core/core_services.h"
 
@@ -132,6 +134,53 @@ static void former_services_yield_to_later_records(void **state)
 	fix_end(&f);
 }
 
+/* Delivers a page 0 that lists only `id`. */
+static void give_page(struct fix *f, struct person *a, const char *id)
+{
+	uint8_t body[KITH_PARTS_BODY], key[KITH_SERVICE_KEY], record[KITH_RECORD_MAX];
+	size_t len = kith_inventory_begin(body, 0);
+
+	kith_service_key(key, kith_bytes_of(id));
+	len = kith_inventory_add(body, len, key);
+	len = person_sign(f, a, KITH_RECORD_SERVICE, a->epoch, 1, (struct kith_bytes){body, len}, record);
+	assert_int_equal(kith_store_record(f->n, NULL, (struct kith_bytes){NULL, 0},
+					   (struct kith_bytes){record, len}, KITH_STORE_BY_SYNC),
+			 KITH_STORE_NEWS);
+}
+
+/* The snapshot still has the entry of "db", whose number is above that of the page. */
+static void a_page_removes_former_services_from_the_snapshot(void **state)
+{
+	struct person a;
+	struct fix f;
+
+	(void)state;
+	owner_restarts(&f, &a);
+	keep(&f);
+	give_page(&f, &a, "web");
+	for (int starts = 0; starts < 2; starts++) {
+		assert_int_equal(fix_port(&f, &a.id.mid, "web"), 80);
+		assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
+		restart(&f, KITH_SECOND);
+	}
+	fix_end(&f);
+}
+
+static void a_page_removes_former_services_that_were_restored(void **state)
+{
+	struct person a;
+	struct fix f;
+
+	(void)state;
+	owner_restarts(&f, &a);
+	restart(&f, KITH_SECOND);
+	assert_int_equal(fix_port(&f, &a.id.mid, "db"), 5432);
+	give_page(&f, &a, "web");
+	assert_int_equal(fix_port(&f, &a.id.mid, "web"), 80);
+	assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -139,6 +188,8 @@ int main(void)
 		cmocka_unit_test_setup(services_may_be_history, empty_disk),
 		cmocka_unit_test_setup(former_services_keep_their_remaining_time, empty_disk),
 		cmocka_unit_test_setup(former_services_yield_to_later_records, empty_disk),
+		cmocka_unit_test_setup(a_page_removes_former_services_from_the_snapshot, empty_disk),
+		cmocka_unit_test_setup(a_page_removes_former_services_that_were_restored, empty_disk),
 	};
 
 	return cmocka_run_group_tests_name("core_kept_services", tests, NULL, NULL);
