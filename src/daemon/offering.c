@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
+/* A session that was not stored must register again, and `kith run` tries that at least every 5 s. */
+static const kith_us grace_us = 6 * KITH_SECOND;
 
 static const char *own_name(const struct kith_node *node, struct kith_member *self)
 {
@@ -167,11 +169,8 @@ void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk
 	if (!is_on_disk) {
 		d->offering.saved = d->offering.asked = UINT64_MAX; /* the retry writes all entries */
 		retry_later(d);
-		if (kith_offers_has_session(d->offering.offers))
-			kith_services_file_unmark(d);
 	} else if (ticket == d->offering.ticket) {
 		d->offering.saved = d->offering.asked;
-		d->offering.file.lacks_sessions = false;
 		d->offering.file.exists = d->offering.file.has_count = true;
 		kith_services_file_mark(d);
 	}
@@ -232,22 +231,6 @@ static void log_failed(void *ctx, const struct kith_definition *offer, const str
 	kith_history_add(&d->app, (struct kith_history_entry){.kind = "service", .event = "changed",
 							      .service = offer->name, .id = offer->id,
 							      .reason = reason});
-}
-
-/* Releases up to 1.0.0 write no file of services if they have only sessions, whose services must stay
- * listed during the upgrade. They leave a snapshot, but no mark. */
-static bool may_be_upgrade(const struct kith_daemon *d)
-{
-	return exists(d, KITH_STATE_KEPT) && !exists(d, KITH_STATE_HAS_SERVICES);
-}
-
-/* Digests omit deletions, so a sync can miss those of an owner without live services. The mark
- * shows that the last process stored its sessions, so no client can return to an earlier service. */
-static bool offers_nothing(const struct kith_daemon *d)
-{
-	const struct kith_services_file *f = &d->offering.file;
-
-	return f->has_count && f->marked_epoch == f->epoch && kith_offers_at(d->offering.offers, 0) == NULL;
 }
 
 const char kith_offering_loss[] =
@@ -322,17 +305,14 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 		result = KITH_FILE_BAD;
 	}
 	kith_kept_log_free(&log);
-	/* Without the mark's entry, an unstored session may have taken a withdrawn id. */
-	if (d->offering.file.marked_epoch != 0)
-		kith_offers_repeat_withdrawals(d->offering.offers, kith_clock_now());
 	record_loss(d, path, result);
 	/* A damaged file is as good as what was read of it only when it is written anew. */
 	d->offering.saved = d->offering.asked = kith_offers_revision(d->offering.offers);
 	if (result != KITH_FILE_OK || is_unfinished || !d->offering.file.has_count)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
-	if (result == KITH_FILE_ABSENT ? !may_be_upgrade(d)
-				       : result != KITH_FILE_OK || is_unfinished || offers_nothing(d))
-		kith_node_service_retract_all(d->host.node, kith_clock_now());
+	/* After an older release, which may have stored no session, clients get the node's full default. */
+	if (d->offering.file.marked_epoch == d->offering.file.epoch)
+		kith_node_service_grace(d->host.node, kith_clock_now(), grace_us);
 	return 0;
 }
 

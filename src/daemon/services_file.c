@@ -5,9 +5,7 @@
 #include "base/mem.h"
 #include "daemon/daemon.h"
 
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 /* In msgpack: a map of one pair, whose value is a big-endian u16. */
 static const uint8_t count_prefix[] = {0x81, 0xa7, 'e', 'n', 't', 'r', 'i', 'e', 's', 0xcd};
@@ -79,46 +77,13 @@ static const struct kith_stored_kind mark_kind = {.name = KITH_STATE_HAS_SERVICE
 void kith_services_file_mark(struct kith_daemon *d)
 {
 	struct kith_services_file *f = &d->offering.file;
-	const uint32_t epoch = f->has_count && !f->lacks_sessions ? f->epoch : 0;
+	const uint32_t epoch = f->has_count ? f->epoch : 0;
 
 	if (!f->exists || (f->is_marked && f->marked_epoch == epoch))
 		return;
 	f->is_marked = true;
 	f->marked_epoch = epoch;
 	kith_stored_save(d, &f->mark, &mark_kind);
-}
-
-/* Runs in the saver's thread. Unlike a write, this needs no free space. */
-static void cut_mark(void *daemon)
-{
-	const struct kith_daemon *d = daemon;
-	char path[KITH_PATH_MAX];
-	const int fd = open(kith_state_path(&d->state, mark_kind.name, path), O_WRONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	(void)!ftruncate(fd, (off_t)strlen(mark_kind.first_line));
-	close(fd);
-}
-
-static void on_cut(void *daemon)
-{
-	struct kith_daemon *d = daemon;
-
-	d->offering.file.is_cutting = false;
-}
-
-void kith_services_file_unmark(struct kith_daemon *d)
-{
-	struct kith_services_file *f = &d->offering.file;
-
-	f->lacks_sessions = true;
-	if (f->marked_epoch == 0 || f->is_cutting)
-		return;
-	f->marked_epoch = 0;
-	f->is_cutting = true;
-	f->cut = (struct kith_saver_task){.work = cut_mark, .done = on_cut, .ctx = d};
-	kith_saver_run(d->runtime.saver, &f->cut);
 }
 
 enum kith_file_result kith_services_file_read(struct kith_daemon *d, struct kith_kept_log *log,

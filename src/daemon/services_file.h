@@ -8,8 +8,7 @@
  *
  * The file `has-services` shows that `services` should exist. Its entry is the last epoch in which
  * `services` had a count. Every start raises the epoch, so the entry lapses once an older release,
- * which writes no count, has run. The entry is cut off while a session cannot be stored, because
- * the next start must not repeat an earlier withdrawal of that session's id.
+ * which writes no count, has run.
  */
 #ifndef KITH_DAEMON_SERVICES_FILE_H
 #define KITH_DAEMON_SERVICES_FILE_H
@@ -18,10 +17,7 @@
 
 struct kith_services_file {
 	struct kith_stored mark;
-	struct kith_saver_task cut;
 	bool exists, has_count;
-	bool lacks_sessions;   /* the last write failed while the host had a session */
-	bool is_cutting;       /* the saver has `cut` */
 	bool is_marked;	       /* `has-services` is on disk, or on its way there */
 	uint32_t marked_epoch; /* its entry; 0: none */
 	uint32_t epoch;	       /* the one on disk */
@@ -34,7 +30,5 @@ enum kith_file_result kith_services_file_read(struct kith_daemon *d, struct kith
 bool kith_services_file_collect(const struct kith_daemon *d, struct kith_kept_batch *batch);
 /* Brings `has-services` up to date. Call it after a change of `exists`, `has_count` or `epoch`. */
 void kith_services_file_mark(struct kith_daemon *d);
-/* Records that `services` may lack a session, until the caller clears `lacks_sessions`. */
-void kith_services_file_unmark(struct kith_daemon *d);
 
 #endif

@@ -236,7 +236,6 @@ libkith_query_la_SOURCES = \
 	%D%/services/offers_queue.c \
 	%D%/services/offers_queue.h \
 	%D%/services/offers_session.c \
-	%D%/services/offers_withdrawn.c \
 	%D%/services/offers_withheld.c \
 	%D%/services/owner.c \
 	%D%/services/owner.h

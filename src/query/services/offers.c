@@ -334,7 +334,6 @@ int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32_t place)
 		return rc;
 	o->revision++;
 	o->edits++;
-	kith_withdrawals_add(o, o->all[place]->id, now);
 	unlink_at(o, place);
 	return 0;
 }

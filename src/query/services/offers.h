@@ -224,7 +224,5 @@ bool kith_offers_added_entry(const struct kith_offers *o, uint64_t since, struct
  * or the errors of kith_offers_put(): it is not offered. `about` gets the id that it speaks of. */
 KITH_MUST_USE int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes entry,
 				      char about[KITH_SERVICE_ID_MAX + 1]);
-/* Call it after the last entry: retracts the ids that earlier processes withdrew lately. */
-void kith_offers_repeat_withdrawals(struct kith_offers *o, kith_us now);
 
 #endif

@@ -8,7 +8,6 @@
  *	offers_keep.c    what outlives a restart
  *	offers_queue.c   registrations that wait for their id
  *	offers_session.c how long a session lasts
- *	offers_withdrawn.c the ids that were withdrawn lately
  *	offers_withheld.c services that cannot be published now
  */
 #ifndef KITH_QUERY_OFFERS_IN_H
@@ -34,19 +33,6 @@ struct kith_own_memo {
 	bool is_own;
 };
 
-/* Each withdrawal costs a signed record at a restart. */
-enum { KITH_WITHDRAWALS_MAX = 64 };
-
-struct kith_withdrawal {
-	char id[KITH_SERVICE_ID_MAX + 1]; /* it may be offered again by now */
-	kith_us at;
-};
-
-struct kith_withdrawals {
-	struct kith_withdrawal table[KITH_WITHDRAWALS_MAX];
-	uint32_t count;
-};
-
 struct kith_offers {
 	struct kith_alloc alloc;
 	struct kith_node *node; /* borrowed */
@@ -63,7 +49,6 @@ struct kith_offers {
 	kith_us awaited_until, awaited_look_at; /* of the sessions that were restored */
 	kith_us sessions_renew_at;		/* when their entries are stored again */
 	struct kith_machine machine;
-	struct kith_withdrawals withdrawals;
 	uint64_t revision;
 	uint64_t edits; /* see kith_offers_edits() */
 	uint64_t added_revision; /* the last revision that added an entry, and that entry's id */
@@ -114,15 +99,6 @@ bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition
 struct kith_bytes kith_offers_absent_address(const struct kith_offers *o, const struct kith_definition *d);
 /* Updates o->advertised. Returns true if the member's addresses or certificate have changed. */
 bool kith_offers_follow_self(struct kith_offers *o);
-
-/* offers_withdrawn.c */
-/* Remembers that the service was withdrawn at this time. A full table forgets its oldest id. */
-void kith_withdrawals_add(struct kith_offers *o, const char *id, kith_us at);
-/* Works like kith_offers_entry(), for the withdrawals alone. */
-KITH_MUST_USE int kith_withdrawals_entry(const struct kith_offers *o, uint32_t *place,
-					 struct kith_buf *buf);
-/* Takes a stored entry whose service is not offered. Retracts the id unless an earlier process did. */
-void kith_withdrawals_restore(struct kith_offers *o, kith_us now, const char *id, struct kith_value entry);
 
 /* offers_withheld.c */
 /* Returns the obstacle of `d` if the service may wait for its end, else 0. */

@@ -151,24 +151,18 @@ static void write_queued(const struct kith_offers *o, const struct kith_definiti
 	kith_write_end(w);
 }
 
-/* Place 0 is the host, place i + 1 is offer i, and the queue and the withdrawals follow. */
+/* Place 0 is the host, place i + 1 is offer i, and the queue follows. */
 int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf)
 {
-	const uint32_t first_withdrawal = o->count + o->queue_count + 1;
 	struct kith_writer w;
 
 	if (*at == 0 && !o->is_drained && o->host->check_count == 0 && o->tags_len == 0)
 		(*at)++;
-	while (*at > o->count && *at < first_withdrawal &&
+	while (*at > o->count && *at <= o->count + o->queue_count &&
 	       !is_stored_session(o, o->queue[*at - o->count - 1]))
 		(*at)++;
-	if (*at >= first_withdrawal) {
-		uint32_t place = *at - first_withdrawal;
-		const int got = kith_withdrawals_entry(o, &place, buf);
-
-		*at = first_withdrawal + place;
-		return got;
-	}
+	if (*at > o->count + o->queue_count)
+		return 0;
 	kith_buf_cut(buf, 0);
 	kith_write_init(&w, &kith_form_msgpack, buf);
 	if (*at > o->count)
@@ -361,6 +355,9 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value ent
 	if (!kith_value_is(map, KITH_TREE_MAP) || !copy_text(map, "id", about, KITH_SERVICE_ID_MAX) ||
 	    !copy_text(map, "reason", reason, KITH_SERVICE_NOTE_MAX))
 		return KITH_EMALFORMED;
+	/* Release 1.3.0 stored its withdrawals. A session that is not stored may have taken such an id. */
+	if (!kith_value_is(kith_value_get(map, "withdrawn_unix_ms"), KITH_TREE_NIL))
+		return 0;
 	(void)kith_value_bool(kith_value_get(map, "drained"), &is_drained);
 	if (!kith_value_is(kith_value_get(map, "name"), KITH_TREE_NIL))
 		rc = restore_offer(o, now, map, is_session, is_queued);
@@ -368,9 +365,9 @@ static int restore_map(struct kith_offers *o, kith_us now, struct kith_value ent
 		rc = restore_host(o, now, map);
 	else
 		rc = restore_added_checks(o, now, about, map);
-	/* It was withdrawn, removed from the configuration, or is refused now. Peers may still list it. */
+	/* It was removed from the configuration, has ended, or is refused now. Peers still list it. */
 	if (about[0] != '\0' && kith_offers_get(o, about) == NULL)
-		kith_withdrawals_restore(o, now, about, map);
+		(void)!kith_node_service_retract(o->node, now, about);
 	if (rc != 0)
 		return rc == SUPERSEDED ? 0 : rc;
 	restore_found(o, now, about, map);

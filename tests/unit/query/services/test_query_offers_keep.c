@@ -418,106 +418,32 @@ static void time_without_room_does_not_deregister(void **state)
 	assert_null(kith_offers_find(offers, "a"));
 }
 
-static void withdraw(const char *id, kith_us at)
+/* Release 1.2.0 would retract a stored id, although an unstored session may have taken it. */
+static void a_withdrawal_is_not_stored(void **state)
 {
-	const struct kith_definition d = definition(id, 80);
+	const struct kith_definition a = definition("a", 80);
 
-	assert_int_equal(kith_offers_put(offers, at, &d, KITH_OFFER_REGISTERED, NULL), 0);
-	assert_int_equal(kith_offers_drop(offers, at, id), 0);
-	node->put_count = node->dropped_count = 0;
-}
-
-/* Returns the number of ids that a process retracts if it starts at this time. */
-static uint32_t retracted_by_a_start(int64_t unix_s)
-{
-	char about[KITH_SERVICE_ID_MAX + 1];
-
-	keep();
-	restart();
-	set_clocks(now, unix_s);
-	node->dropped_count = 0;
-	for (uint32_t i = 0; i < entry_count; i++)
-		assert_int_equal(restore(i, about), 0);
-	kith_offers_repeat_withdrawals(offers, now);
-	return node->dropped_count;
-}
-
-static void each_start_repeats_a_withdrawal_for_an_hour(void **state)
-{
 	(void)state;
-	withdraw("a", now);
-	assert_int_equal(retracted_by_a_start(1000000 + 10), 1);
-	assert_string_equal(node->dropped[0], "a");
-	assert_null(kith_offers_find(offers, "a"));
-	assert_int_equal(retracted_by_a_start(1000000 + 3599), 1);
-	assert_int_equal(retracted_by_a_start(1000000 + 3600), 0);
+	assert_int_equal(kith_offers_put(offers, now, &a, KITH_OFFER_REGISTERED, NULL), 0);
+	assert_int_equal(kith_offers_drop(offers, now, "a"), 0);
 	keep();
 	assert_int_equal(entry_count, 0);
 }
 
-static void a_clock_that_went_back_keeps_a_withdrawal_for_an_hour(void **state)
+static void a_withdrawal_of_release_1_3_is_read_and_not_repeated(void **state)
 {
-	(void)state;
-	withdraw("a", now);
-	assert_int_equal(retracted_by_a_start(500), 1);
-	assert_int_equal(retracted_by_a_start(500 + 3600), 0);
-}
-
-/* The file has both entries, because a registration is appended: that can succeed on a full disk.
- */
-static void a_new_registration_ends_a_withdrawal(void **state)
-{
-	const struct kith_definition a = definition("a", 80);
+	static const uint8_t entry[] = "\x82\xa2id\xa3job\xb1withdrawn_unix_ms\xce\x3b\x9a\xca\x00";
 	char about[KITH_SERVICE_ID_MAX + 1];
 
 	(void)state;
-	withdraw("a", now);
-	keep();
-	assert_int_equal(kith_offers_put(offers, now, &a, KITH_OFFER_REGISTERED, NULL), 0);
-	kith_buf_init(&entries[1], &kith_alloc_libc, 4096);
-	assert_true(kith_offers_added_entry(offers, kith_offers_revision(offers) - 1, &entries[1]));
-	restart();
-	assert_int_equal(restore(0, about), 0);
-	assert_int_equal(restore(1, about), 0);
-	kith_offers_repeat_withdrawals(offers, now);
+	assert_int_equal(kith_offers_restore(offers, now,
+					     (struct kith_bytes){entry, sizeof(entry) - 1}, about),
+			 0);
+	assert_string_equal(about, "job");
+	assert_null(kith_offers_find(offers, "job"));
 	assert_int_equal(node->dropped_count, 0);
-	assert_int_equal(retracted_by_a_start(1000000), 0);
-	assert_non_null(kith_offers_find(offers, "a"));
-}
-
-static void the_latest_withdrawals_are_kept(void **state)
-{
-	char id[16];
-
-	(void)state;
-	for (int i = 0; i < 2 * KITH_WITHDRAWALS_MAX; i++) {
-		snprintf(id, sizeof(id), "s%d", i);
-		withdraw(id, now + i);
-	}
-	assert_int_equal(retracted_by_a_start(1000000), KITH_WITHDRAWALS_MAX);
-	for (int i = 0; i < KITH_WITHDRAWALS_MAX; i++) {
-		snprintf(id, sizeof(id), "s%d", KITH_WITHDRAWALS_MAX + i);
-		assert_string_equal(node->dropped[i], id);
-	}
-}
-
-static void withdrawals_delay_no_live_service(void **state)
-{
-	char id[16];
-
-	(void)state;
-	withdraw("a", now);
-	withdraw("b", now);
-	for (int i = 0; i < 511; i++) {
-		struct kith_definition d;
-
-		snprintf(id, sizeof(id), "s%d", i);
-		d = definition(id, 80);
-		node->put_count = 0;
-		assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_REGISTERED, NULL), 0);
-	}
-	kith_offers_repeat_withdrawals(offers, now);
-	assert_int_equal(node->dropped_count, 1);
+	keep();
+	assert_int_equal(entry_count, 0);
 }
 
 int main(void)
@@ -541,11 +467,8 @@ int main(void)
 		TEST(a_lasting_session_is_stored_again),
 		TEST(a_session_that_ends_during_a_stop_stays_ended),
 		TEST(older_releases_skip_a_session),
-		TEST(each_start_repeats_a_withdrawal_for_an_hour),
-		TEST(a_clock_that_went_back_keeps_a_withdrawal_for_an_hour),
-		TEST(a_new_registration_ends_a_withdrawal),
-		TEST(the_latest_withdrawals_are_kept),
-		TEST(withdrawals_delay_no_live_service),
+		TEST(a_withdrawal_is_not_stored),
+		TEST(a_withdrawal_of_release_1_3_is_read_and_not_repeated),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
