@@ -5,8 +5,6 @@
 noinst_LTLIBRARIES += libkith_agent.la
 libkith_agent_la_SOURCES = \
 	%D%/agent.h \
-	%D%/candidates.c \
-	%D%/candidates.h \
 	%D%/commands.c \
 	%D%/events.c \
 	%D%/events.h \
@@ -24,6 +22,6 @@ libkith_agent_la_SOURCES = \
 	%D%/settings.h \
 	%D%/transport.c
 
-agent_libs = libkith_agent.la libkith_host.la libkith_files.la
+agent_libs = libkith_agent.la libkith_host.la libkith_files.la libkith_directory.la libkith_json.la
 
 EXTRA_DIST += %D%/README.md

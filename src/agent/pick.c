@@ -1,20 +1,27 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/pick.h"
 #include "agent/agent.h"
-#include "agent/candidates.h"
 #include "base/bytes.h"
+#include "base/mem.h"
+#include "base/rendezvous.h"
+#include "query/services/external.h"
+#include "query/services/grade.h"
 #include <pthread.h>
 #include <stdlib.h>
 
+/* The candidates of one service, hashed beforehand. */
 struct entry {
 	struct entry *next;
-	struct kith_candidates candidates;
+	struct kith_rendezvous_candidate *all; /* owned; the places are those of the name's range */
+	uint32_t count, room;
+	uint64_t index; /* of that range; 0: not filled yet */
 	char name[KITH_SERVICE_NAME_MAX + 1];
 };
 
 struct kith_pick_cache {
 	pthread_mutex_t mutex; /* a pick takes a const agent, so programs may run several at once */
 	struct entry *first;   /* owned; the most recently used */
+	struct kith_directory directory; /* empty until the first pick */
 };
 
 struct kith_pick_cache *kith_pick_cache_new(void)
@@ -32,7 +39,7 @@ static void drop(struct entry **at)
 	struct entry *e = *at;
 
 	*at = e->next;
-	kith_candidates_clear(&e->candidates);
+	kith_mem_free(&kith_alloc_libc, e->all);
 	free(e);
 }
 
@@ -42,6 +49,7 @@ void kith_pick_cache_free(struct kith_pick_cache **cache)
 		return;
 	while ((*cache)->first != NULL)
 		drop(&(*cache)->first);
+	kith_directory_fini(&(*cache)->directory);
 	pthread_mutex_destroy(&(*cache)->mutex);
 	free(*cache);
 	*cache = NULL;
@@ -68,19 +76,58 @@ static struct entry *entry_of(struct kith_pick_cache *cache, const char *name)
 	return e;
 }
 
-static int pick(const struct kith_candidates *c, const struct kith_node *node,
-		struct kith_bytes key, struct kith_service *picked, uint32_t most)
+/* The directory disregards letter case, and names do not. */
+static bool has_name(const void *name, const struct kith_offer *o)
 {
+	return kith_bytes_are(o->service.name, name);
+}
+
+/* Selects the candidates again if the service has changed. Returns false without memory. */
+static bool refresh(struct entry *e, struct kith_offer_range range)
+{
+	struct kith_selection selection = {range, has_name, e->name, .is_steady = true};
+
+	if (e->index == range.index)
+		return true;
+	if (!kith_mem_grow(&kith_alloc_libc, (void **)&e->all, &e->room, range.count,
+			   sizeof *e->all))
+		return false;
+	e->index = range.index;
+	e->count = 0;
+	kith_select_quietly(&selection);
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
+		const struct kith_mid owner = kith_instance_owner(&o->service);
+
+		if (kith_selects(&selection, o))
+			e->all[e->count++] = (struct kith_rendezvous_candidate){
+				kith_rendezvous_instance(&owner, o->service.id), i,
+				o->service.weight};
+	}
+	return true;
+}
+
+/* The results come from the node, because the directory's copies end with another thread's pick. */
+static int pick(struct kith_pick_cache *cache, const char *service, struct kith_bytes key,
+		struct kith_service *picked, uint32_t most)
+{
+	const struct kith_directory *d = &cache->directory;
+	const struct kith_offer_range range = kith_directory_offers(d, kith_bytes_of(service));
 	struct kith_rendezvous best[KITH_PICKED_MAX];
-	const uint32_t ranked =
-		kith_rendezvous_pick(kith_rendezvous_key(key), c->all, c->count, best, most);
+	struct entry *e;
+	uint32_t ranked;
 	int count = 0;
 
+	if (range.count == 0)
+		return 0;
+	e = entry_of(cache, service);
+	if (e == NULL || !refresh(e, range))
+		return KITH_ENOMEM;
+	ranked = kith_rendezvous_pick(kith_rendezvous_key(key), e->all, e->count, best, most);
 	for (uint32_t i = 0; i < ranked; i++) {
-		const struct kith_candidate_source *source = &c->sources[best[i].place];
-		const struct kith_bytes id = {source->id, source->id_len};
+		const struct kith_service *s = &kith_range_offer(&range, best[i].place)->service;
 
-		count += kith_node_service(node, &source->owner, id, &picked[count]) == 0;
+		count += kith_node_service(d->node, &s->owner, s->id, &picked[count]) == 0;
 	}
 	return count;
 }
@@ -89,15 +136,14 @@ int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *
 			 const char *service, struct kith_bytes key, struct kith_service *picked,
 			 uint32_t most)
 {
-	int result = KITH_ENOMEM;
-	struct entry *e;
+	int result;
 
-	if (strlen(service) > KITH_SERVICE_NAME_MAX)
-		return 0;
 	pthread_mutex_lock(&cache->mutex);
-	e = entry_of(cache, service);
-	if (e != NULL && kith_candidates_update(&e->candidates, node, kith_bytes_of(service)))
-		result = pick(&e->candidates, node, key, picked, most);
+	if (cache->directory.node == NULL)
+		kith_directory_init(&cache->directory, node, &kith_alloc_libc, 0);
+	result = kith_directory_update(&cache->directory);
+	if (result == 0)
+		result = pick(cache, service, key, picked, most);
 	pthread_mutex_unlock(&cache->mutex);
 	return result;
 }

@@ -48,7 +48,6 @@ libkith_base_la_SOURCES = \
 	%D%/rendezvous.h \
 	%D%/rng.c \
 	%D%/rng.h \
-	%D%/service_marks.h \
 	%D%/shell.c \
 	%D%/shell.h \
 	%D%/slab.c \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 #
 # The public functions that change no node, and libkith itself: the archives of base, wire, seal, core,
-# lib, files, host and agent behind the names in libkith.map.
+# lib, files, host, agent and the directory of query behind the names in libkith.map.
 # A public function is added to include/kith/, to the map and to a manual page.
 
 noinst_LTLIBRARIES += libkith_lib.la

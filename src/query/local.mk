@@ -27,7 +27,53 @@ libkith_json_la_SOURCES = \
 	%D%/codec/utf8.c \
 	%D%/codec/utf8.h
 
+# The directory and its selection of instances. libkith links it too, for the picks of the agent.
+noinst_LTLIBRARIES += libkith_directory.la
+libkith_directory_la_SOURCES = \
+	%D%/codec/digest.c \
+	%D%/codec/digest.h \
+	%D%/services/address.c \
+	%D%/services/address.h \
+	%D%/services/admitted.c \
+	%D%/services/admitted.h \
+	%D%/services/aliases.c \
+	%D%/services/aliases.h \
+	%D%/services/alone.c \
+	%D%/services/alone.h \
+	%D%/services/breaker.c \
+	%D%/services/breaker.h \
+	%D%/services/directory.c \
+	%D%/services/directory.h \
+	%D%/services/directory_groups.c \
+	%D%/services/directory_in.h \
+	%D%/services/directory_members.c \
+	%D%/services/directory_names.c \
+	%D%/services/directory_offers.c \
+	%D%/services/external.c \
+	%D%/services/external.h \
+	%D%/services/families_in.h \
+	%D%/services/families_table.c \
+	%D%/services/grade.c \
+	%D%/services/grade.h \
+	%D%/services/meta.c \
+	%D%/services/meta.h \
+	%D%/services/ranked.c \
+	%D%/services/ranked.h \
+	%D%/services/review.c \
+	%D%/services/review.h \
+	%D%/services/routing.c \
+	%D%/services/routing.h \
+	%D%/services/sieve.c \
+	%D%/services/sieve.h \
+	%D%/services/signers.c \
+	%D%/services/signers.h \
+	%D%/services/tally.c \
+	%D%/services/tally.h \
+	%D%/services/weights.c \
+	%D%/services/weights.h
+
 noinst_LTLIBRARIES += libkith_query.la
+libkith_query_la_LIBADD = libkith_directory.la
 libkith_query_la_SOURCES = \
 	%D%/broadcast/fleet.c \
 	%D%/broadcast/fleet.h \
@@ -79,8 +125,6 @@ libkith_query_la_SOURCES = \
 	%D%/calls/table.c \
 	%D%/codec/apart.c \
 	%D%/codec/apart.h \
-	%D%/codec/digest.c \
-	%D%/codec/digest.h \
 	%D%/codec/expr.c \
 	%D%/codec/expr.h \
 	%D%/codec/expr_parse.c \
@@ -164,14 +208,8 @@ libkith_query_la_SOURCES = \
 	%D%/state/status.c \
 	%D%/state/tags.c \
 	%D%/state/tags.h \
-	%D%/services/admitted.c \
-	%D%/services/admitted.h \
 	%D%/services/batch.c \
 	%D%/services/batch.h \
-	%D%/services/address.c \
-	%D%/services/address.h \
-	%D%/services/breaker.c \
-	%D%/services/breaker.h \
 	%D%/services/check.c \
 	%D%/services/check.h \
 	%D%/services/check_note.c \
@@ -179,8 +217,6 @@ libkith_query_la_SOURCES = \
 	%D%/services/check_target.h \
 	%D%/services/ignored.c \
 	%D%/services/ignored.h \
-	%D%/services/weights.c \
-	%D%/services/weights.h \
 	%D%/services/checks.c \
 	%D%/services/checks.h \
 	%D%/services/checks_in.h \
@@ -189,42 +225,12 @@ libkith_query_la_SOURCES = \
 	%D%/services/checks_verdict.c \
 	%D%/services/definition.c \
 	%D%/services/definition.h \
-	%D%/services/directory.c \
-	%D%/services/directory.h \
-	%D%/services/directory_groups.c \
-	%D%/services/directory_in.h \
-	%D%/services/directory_members.c \
-	%D%/services/directory_names.c \
-	%D%/services/directory_offers.c \
-	%D%/services/aliases.c \
-	%D%/services/aliases.h \
-	%D%/services/alone.c \
-	%D%/services/alone.h \
-	%D%/services/sieve.c \
-	%D%/services/sieve.h \
-	%D%/services/tally.c \
-	%D%/services/tally.h \
-	%D%/services/ranked.c \
-	%D%/services/ranked.h \
-	%D%/services/external.c \
-	%D%/services/external.h \
-	%D%/services/meta.c \
-	%D%/services/meta.h \
+	%D%/services/directory_unsigned.c \
 	%D%/services/failover.c \
 	%D%/services/failover.h \
 	%D%/services/forget.h \
 	%D%/services/families.c \
 	%D%/services/families.h \
-	%D%/services/families_in.h \
-	%D%/services/families_table.c \
-	%D%/services/review.c \
-	%D%/services/review.h \
-	%D%/services/routing.c \
-	%D%/services/routing.h \
-	%D%/services/signers.c \
-	%D%/services/signers.h \
-	%D%/services/grade.c \
-	%D%/services/grade.h \
 	%D%/services/near.c \
 	%D%/services/near.h \
 	%D%/services/offers.c \

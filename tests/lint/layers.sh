@@ -50,6 +50,8 @@ doors_of() {
 	case $1 in core) echo kith/rotation.h ;; esac
 	# Inline rules of the event that the front ends send, and that the runtime applies.
 	case $1 in host) echo query/services/forget.h ;; esac
+	# The archive libkith_directory, so that an embedded member picks by kithd's own rules.
+	case $1 in agent) echo query/services/external.h query/services/grade.h ;; esac
 	case $1 in
 	wire | files) echo kith/trust.h ;; # what an authority says of another, as a structure
 	seal | core) echo kith/kith.h kith/trust.h ;;

@@ -3,42 +3,12 @@
 #include "base/mem.h"
 #include "base/time.h"
 #include "query/services/directory_in.h"
-#include "query/services/offers.h"
 
 static int put_service(struct kith_directory *d, const struct kith_service *s)
 {
 	struct kith_listed_member *owner = kith_listed_member_find(d, &s->owner);
 
 	return owner != NULL ? kith_listed_offer_put(d, owner, s) : 0;
-}
-
-/* Lists the local node and its services, which the node has not signed yet. */
-static int scan_unsigned(struct kith_directory *d)
-{
-	const struct kith_definition *offer;
-	struct kith_member self;
-	int rc;
-
-	kith_node_self(d->node, &self);
-	rc = kith_listed_member_put(d, &self);
-	for (uint32_t i = 0; rc == 0 && (offer = kith_offers_at(d->local, i)) != NULL; i++) {
-		struct kith_service_def def;
-		struct kith_verdict verdict;
-		struct kith_service s;
-
-		kith_offers_def(d->local, offer, &verdict, &def);
-		s = (struct kith_service){
-			.owner = self.mid, .self = true, .status = self.status,
-			.name = kith_bytes_of(def.name), .id = kith_bytes_of(def.id),
-			.note = kith_bytes_of(def.note != NULL ? def.note : ""),
-			.port = def.port, .weight = def.weight,
-			.maintenance = def.maintenance, .health = def.health,
-			.addrs = def.addrs, .ports = def.ports, .tags = def.tags, .meta = def.meta,
-		};
-		memcpy(s.key, &i, sizeof(i)); /* only the node derives real keys */
-		rc = put_service(d, &s);
-	}
-	return rc;
 }
 
 /* Compares the whole directory with the node. */
@@ -51,7 +21,7 @@ static int scan(struct kith_directory *d)
 	int rc;
 
 	d->scans++;
-	rc = d->local != NULL ? scan_unsigned(d) : 0;
+	rc = d->local != NULL ? d->scan_local(d) : 0;
 	while (rc == 0 && kith_node_members(d->node, &member_cursor, &m))
 		rc = kith_listed_member_put(d, &m);
 	while (rc == 0 && kith_node_services(d->node, &service_cursor, &s))
@@ -186,13 +156,6 @@ int kith_directory_restore(struct kith_directory *d)
 		d->names.is_restored |= !m->self;
 	}
 	return rc;
-}
-
-void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_offers *local)
-{
-	d->local = local;
-	d->changes = UINT64_MAX; /* makes the snapshot stale */
-	d->cursor = KITH_DELTAS_START;
 }
 
 void kith_directory_expire(struct kith_directory *d)

@@ -2,6 +2,7 @@
 /*
  * query/services/directory.h: who is there and what they offer, as this node sees it, in an order that
  * can be looked up and paged through. A daemon has one: DNS, the RPC and HTTP answer from it.
+ * An embedded member has one for its picks.
  *
  *	kith_node_deltas() --kith_directory_update()--> sorted sets --> offers by name, members by
  *	name or address, zones
@@ -64,6 +65,7 @@ struct kith_ranked;
 
 struct kith_directory {
 	const struct kith_offers *local; /* borrowed; see kith_directory_list_unsigned() */
+	int (*scan_local)(struct kith_directory *d);
 	const struct kith_node *node;   /* borrowed */
 	const struct kith_alloc *alloc; /* borrowed */
 	struct {                        /* owned; see directory_in.h */

@@ -9,7 +9,6 @@
 #define KITH_QUERY_META_H
 
 #include "base/external.h"
-#include "base/service_marks.h"
 #include <stdbool.h>
 
 enum { KITH_META_KEYS_MAX = 128 };
@@ -23,7 +22,7 @@ enum kith_meta_flag {
 /* clang-format off */
 #define KITH_META_FIELDS(X) \
 	X(EXTERNAL, KITH_EXTERNAL_KEY, "external", 0) \
-	X(FAIL_OPEN, KITH_FAIL_OPEN_KEY, "fail_open", KITH_META_FOR_APPS) \
+	X(FAIL_OPEN, "kith-fail-open", "fail_open", KITH_META_FOR_APPS) \
 	X(WEIGHTS, "kith-weights", "", KITH_META_FOR_APPS | KITH_META_HIDDEN) /* weights.h */ \
 	X(TAGGED, "kith-tagged-", "", 0) /* the start of a key; address.h */ \
 	X(TAG_OVERRIDE, "kith-tag-override", "", KITH_META_HIDDEN) /* no effect; Nomad reads it back */

@@ -7,8 +7,7 @@
 #include <string.h>
 
 /* Returns true for a ticket, a pool or an unknown key: their hosts choose their own names.
- * Any delegation that is no ticket counts: a delegate could publish another's key as a ticket.
- * It is inline, because the agent uses it and does not link this module. */
+ * Any delegation that is no ticket counts: a delegate could publish another's key as a ticket. */
 static inline bool kith_signer_is_ticket(const struct kith_node *node, const uint8_t signer[16])
 {
 	struct kith_authority a;

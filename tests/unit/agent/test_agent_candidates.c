@@ -2,9 +2,9 @@
 /* The cache of picks, over a real node whose members and services change. */
 #include "support/churn_world.h"
 
-#include "agent/candidates.h"
 #include "agent/pick.h"
 #include "base/bytes.h"
+#include "base/rendezvous.h"
 #include <stdio.h>
 
 enum { PEOPLE = 40, ACTIVE = 6 }; /* the node of a smaller cluster stores no deltas */
@@ -116,20 +116,24 @@ static void a_cached_pick_equals_a_fresh_one(void **state)
 	assert_in_range(total, 1000, 100000);
 }
 
+/* The cache selects a service's candidates again when this index changes. */
+static uint64_t index_of(const char *name)
+{
+	assert_int_equal(kith_directory_update(&w.directory), 0);
+	return kith_directory_offers(&w.directory, kith_bytes_of(name)).index;
+}
+
 static void other_services_and_hosts_cause_no_rebuild(void **state)
 {
-	struct kith_candidates c = {0};
+	uint64_t index;
 
 	(void)state;
 	offer(&w.people[0], "web", 80);
-	assert_true(kith_candidates_update(&c, w.fix.n, kith_bytes_of("web")));
-	c.all[0].weight = 7; /* a rebuild would undo this */
+	index = index_of("web");
 	offer(&w.people[0], "db", 80);
 	offer(&w.people[0], "db", 0);
 	person_leaves(&w.fix, &w.people[1]);
-	assert_true(kith_candidates_update(&c, w.fix.n, kith_bytes_of("web")));
-	assert_int_equal(c.all[0].weight, 7);
-	kith_candidates_clear(&c);
+	assert_int_equal(index_of("web"), index);
 }
 
 static void any_number_of_names_can_be_picked(void **state)
@@ -142,6 +146,12 @@ static void any_number_of_names_can_be_picked(void **state)
 	for (int i = 0; i < 3 * KITH_PICK_CACHE_SERVICES; i++) {
 		snprintf(name, sizeof name, "%0*d", i % 100, i);
 		assert_int_equal(compare(name), 0);
+	}
+	for (int i = 0; i < KITH_PICK_CACHE_SERVICES + 2; i++) {
+		snprintf(name, sizeof name, "s%d", i);
+		offer(&w.people[i % ACTIVE], name, 80);
+		fix_forget(&w.fix);
+		assert_int_equal(compare(name), 1);
 	}
 	assert_int_equal(compare("web"), 1);
 }

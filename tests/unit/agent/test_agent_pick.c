@@ -42,8 +42,20 @@ static void offer(const struct kith_member *m, const char *id, unsigned critical
 	s->silent = m->silent;
 }
 
+/* Gives the member the name and address of an earlier one, as a replaced container has. */
+static void make_namesake(struct kith_member *m, struct kith_certificate *certificate)
+{
+	const struct kith_member *other = &w.node->members[below(w.node->count - 1)];
+
+	m->name = other->name;
+	m->addrs[0] = other->addrs[0];
+	certificate->serial = below(4);
+	m->certificate = (struct kith_bytes){(const uint8_t *)certificate, sizeof *certificate};
+}
+
 static void populate(void)
 {
+	static struct kith_certificate certificates[9];
 	const unsigned critical_in_4 = below(5), quarantined_in_4 = below(5);
 
 	for (unsigned left = below(9); left > 0; left--) {
@@ -52,6 +64,8 @@ static void populate(void)
 			below(2) ? KITH_STATUS_ALIVE : below(KITH_STATUS_COUNT);
 		struct kith_member *m = fake_node_add(w.node, name, status, w.t.now);
 
+		if (below(4) == 0)
+			make_namesake(m, &certificates[left]);
 		m->zone = below(2) ? "a" : "b";
 		m->quarantined = below(4) < quarantined_in_4;
 		m->unconfirmed = below(8) == 0;
@@ -109,6 +123,38 @@ static void both_pick_the_same_records_in_the_same_order(void **state)
 	assert_true(total > 4000);
 }
 
+/* These are the owners that 1.3.0 picks. A change would move keys during an upgrade. */
+static void keys_keep_their_owners(void **state)
+{
+	static const char owners[] = "debbdbccdbedddbcbeacbabababbbdbecbbbbdba";
+	char picks[sizeof owners] = "";
+
+	(void)state;
+	rpc_world_init_small(&w, NULL, NULL, 16);
+	agent.node = w.node;
+	agent.picks = kith_pick_cache_new();
+	for (char name[] = "a"; name[0] <= 'e'; name[0]++) {
+		const struct kith_member *m = fake_node_add(w.node, name, KITH_STATUS_ALIVE, 0);
+		struct kith_service *s = fake_node_offer(w.node, m, "web", 80);
+
+		s->weight = name[0] == 'b' ? 3 : 1;
+		s->addrs = kith_bytes_of("\221\241x");
+		s->meta = kith_bytes_of(name[0] == 'e' ? "\201" EXTERNAL : "");
+	}
+	for (size_t i = 0; i < strlen(owners); i++) {
+		struct kith_service s;
+		char key[8];
+
+		snprintf(key, sizeof key, "k%zu", i);
+		assert_int_equal(compare(key, 1), 1);
+		assert_int_equal(kith_agent_pick(&agent, "web", key, strlen(key), &s, 1), 1);
+		picks[i] = s.node[0];
+	}
+	assert_string_equal(picks, owners);
+	kith_pick_cache_free(&agent.picks);
+	rpc_world_fini(&w);
+}
+
 static void bad_arguments_are_refused(void **state)
 {
 	struct kith_service s[17];
@@ -125,6 +171,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_pick_the_same_records_in_the_same_order),
+		cmocka_unit_test(keys_keep_their_owners),
 		cmocka_unit_test(bad_arguments_are_refused),
 	};
 
