@@ -85,7 +85,7 @@ static bool has_name(const void *name, const struct kith_offer *o)
 /* Selects the candidates again if the service has changed. Returns false without memory. */
 static bool refresh(struct entry *e, struct kith_offer_range range)
 {
-	struct kith_selection selection = {range, has_name, e->name, .is_steady = true};
+	struct kith_selection selection = {range, has_name, e->name, .purpose = KITH_FOR_KEYS};
 
 	if (e->index == range.index)
 		return true;

@@ -74,7 +74,8 @@ static int read_page(struct kith_client *c, struct download *d, const struct kit
 		is_added = add_rows(d, "members", KITH_ROW_MEMBER);
 	else
 		is_added = add_rows(d, "services", KITH_ROW_SERVICE) &&
-			   add_rows(d, "silent", KITH_ROW_SILENT);
+			   add_rows(d, "silent", KITH_ROW_SILENT) &&
+			   add_rows(d, "quarantined", KITH_ROW_SILENT);
 	return is_added ? 0 : kith_client_fail(c, &d->x, NULL, KITH_ENOMEM);
 }
 

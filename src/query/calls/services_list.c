@@ -89,10 +89,10 @@ static bool prepare(struct kith_request *r, struct wanted *w)
 struct walk {
 	struct kith_directory *d;
 	const struct wanted *wanted;
-	bool wants_silent; /* lists those that only silence keeps out of the answer */
-	struct kith_selection answer, steady;
+	enum { ANSWER, SILENT, QUARANTINED } lists; /* or those that only this doubt keeps out */
+	struct kith_selection answer, steady, keyed;
 	uint32_t next; /* rank */
-	uint64_t silent, unsteady;
+	uint64_t silent, unsteady, quarantined;
 	uint32_t listed_of_name; /* so far */
 };
 
@@ -100,7 +100,7 @@ struct walk {
  * decision for the whole service. */
 static bool is_listed(struct walk *k, const struct kith_offer *offer, struct kith_offer *shown)
 {
-	bool is_in, is_steady;
+	bool is_in, is_steady, has_keys;
 
 	*shown = *offer;
 	if (k->wanted->wants_checkers)
@@ -111,11 +111,15 @@ static bool is_listed(struct walk *k, const struct kith_offer *offer, struct kit
 	}
 	is_in = kith_selects(&k->answer, offer);
 	is_steady = k->answer.range.is_routed ? kith_selects(&k->steady, offer) : is_in;
+	has_keys = k->answer.range.is_routed ? kith_selects(&k->keyed, offer) : is_in;
 	*shown = kith_selected(&k->answer, offer);
-	shown->route.is_unsteady = is_in && !is_steady;
+	shown->route.is_unsteady = !has_keys;
 	k->silent += is_steady && !is_in;
-	k->unsteady += shown->route.is_unsteady;
-	return k->wants_silent ? is_steady && !is_in : is_in;
+	k->unsteady += is_in && !is_steady;
+	k->quarantined += has_keys && !is_steady && !is_in;
+	if (k->lists == QUARANTINED)
+		return has_keys && !is_steady && !is_in;
+	return k->lists == SILENT ? is_steady && !is_in : is_in;
 }
 
 /* Returns false at the end. */
@@ -135,10 +139,12 @@ static bool next_listed(struct walk *k, struct kith_offer *shown)
 			k->answer.sieve = &w->sieve;
 			k->answer.range = kith_directory_offers(k->d, offer->service.name);
 			k->listed_of_name = 0;
-			k->steady = k->answer;
-			k->steady.is_steady = true;
+			k->steady = k->keyed = k->answer;
+			k->steady.purpose = KITH_FOR_STEADY;
+			k->keyed.purpose = KITH_FOR_KEYS;
 			kith_select(k->d, &k->answer);
 			kith_select(k->d, &k->steady);
+			kith_select(k->d, &k->keyed);
 		}
 		if (is_listed(k, offer, shown)) {
 			k->listed_of_name++;
@@ -349,19 +355,26 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 	kith_write_end(w);
 }
 
-/* For callers that must not follow a mere failed probe. */
-static void write_steady(struct kith_request *r, const struct walk *done, uint64_t total, uint64_t limit)
+static void write_omitted(struct kith_request *r, const char *key, struct walk k, uint64_t limit)
 {
-	struct walk k = {done->d, done->wanted, .wants_silent = true};
 	struct kith_offer offer;
 
-	if (done->silent == 0)
-		return;
-	kith_write_key_u64(&r->w, "steady_total", total + done->silent - done->unsteady);
-	kith_write_key_array(&r->w, "silent");
+	kith_write_key_array(&r->w, key);
 	for (; limit > 0 && next_listed(&k, &offer); limit--)
 		kith_write_service(r, &offer);
 	kith_write_end(&r->w);
+}
+
+/* For callers that must not follow a mere failed probe, and those that compute picks. */
+static void write_steady(struct kith_request *r, const struct walk *done, uint64_t total, uint64_t limit)
+{
+	if (done->silent > 0) {
+		kith_write_key_u64(&r->w, "steady_total", total + done->silent - done->unsteady);
+		write_omitted(r, "silent", (struct walk){done->d, done->wanted, .lists = SILENT}, limit);
+	}
+	if (done->quarantined > 0)
+		write_omitted(r, "quarantined", (struct walk){done->d, done->wanted, .lists = QUARANTINED},
+			      limit);
 }
 
 /* A withheld service has no record, so no filter applies to it. */

@@ -39,7 +39,7 @@ static bool matches(const void *ctx, const struct kith_offer *o)
 static void pick(struct kith_request *r, struct kith_bytes key, const struct wanted *w, uint32_t most)
 {
 	const struct kith_offer_range range = kith_directory_offers(r->s->host.directory, w->name);
-	struct kith_selection selection = {range, matches, w, .is_steady = true};
+	struct kith_selection selection = {range, matches, w, .purpose = KITH_FOR_KEYS};
 	struct kith_rendezvous best[KITH_PICKED_MAX];
 	uint32_t count = 0;
 

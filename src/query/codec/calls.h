@@ -135,6 +135,7 @@
  *	"next": what to give as `after` for the next page, or null
  *	On the first page, while only silence keeps instances out: "silent": [SERVICE], at most limit of
  *	them; "steady_total": the total without silence
+ *	Likewise "quarantined": [SERVICE], which would be out even without silence, but keep their keys
  *	With "all", if this host withholds services: "withheld": {id: reason}
  *	SERVICE: {"name","id" (one of its host),"node": name,"node_id","state" (of the member),
  *		"quarantined":bool,"self":bool,"origin" (KITH_OFFER_ORIGINS)|null (another host's),"zone",
@@ -143,7 +144,7 @@
  *		"health_since"|null,"note","maintenance":bool (drained),"usable":bool,
  *		"grade","reason" (query/services/grade.h),"rtt_us" (estimated, to its member)|null}
  *		An instance from the last knowledge (query/services/alone.h) adds "stale":true.
- *		Only where they apply: "steady":false (it is in only because others are silent),
+ *		Only where they apply: "steady":false (it is in only because others are silent, and gets no keys),
  *		"external":{"checkers" (live ones),"healthy"},
  *		"breaker":{"state":"open"|"held"|"trial","reason","since","left_ms"}
  *	With "checkers":true it lists only external services, once for each checker.

@@ -24,25 +24,25 @@ static const struct {
 
 /* Returns 0 for none. The silence of a checker says nothing about an external service. A
  * silence that ended in a failure was no short pause, so it counts for steady callers too. */
-static uint32_t doubt_of(const struct kith_offer *o, bool is_steady)
+static uint32_t doubt_of(const struct kith_offer *o, enum kith_purpose purpose)
 {
-	const bool is_silent =
-		((o->service.silent && !is_steady) || o->memory == KITH_MEMORY_SILENT) &&
-		!o->route.is_classic && !o->route.is_external;
+	const bool is_silent = ((o->service.silent && purpose == KITH_FOR_ANSWER) ||
+				o->memory == KITH_MEMORY_SILENT) &&
+			       !o->route.is_classic && !o->route.is_external;
 
 	return (is_silent ? SILENT : 0) | (o->route.breaker == KITH_BREAKER_OPEN ? EJECTED : 0) |
-	       (o->service.quarantined ? QUARANTINED : 0);
+	       (o->service.quarantined && purpose != KITH_FOR_KEYS ? QUARANTINED : 0);
 }
 
 bool kith_offer_has_doubt(const struct kith_offer *o)
 {
-	return doubt_of(o, false) != 0;
+	return doubt_of(o, KITH_FOR_ANSWER) != 0;
 }
 
 enum kith_reason kith_offer_reason(const struct kith_offer *o)
 {
 	const struct kith_service *s = &o->service;
-	const uint32_t doubt = doubt_of(o, false);
+	const uint32_t doubt = doubt_of(o, KITH_FOR_ANSWER);
 
 	if (s->status == KITH_STATUS_LEFT)
 		return KITH_REASON_LEFT;
@@ -166,14 +166,15 @@ static uint64_t silent_since(const struct kith_offer *o)
 
 /* A total order, most doubtful first. A new silence comes last, so that it does not push an older
  * one back into the answer. */
-static int compare_doubts(const struct kith_offer *x, const struct kith_offer *y, bool is_steady)
+static int compare_doubts(const struct kith_offer *x, const struct kith_offer *y,
+			  enum kith_purpose purpose)
 {
-	int order = (int)doubt_of(y, is_steady) - (int)doubt_of(x, is_steady);
+	int order = (int)doubt_of(y, purpose) - (int)doubt_of(x, purpose);
 
 	if (order == 0)
 		order = (x->route.opened_at > y->route.opened_at) -
 			(x->route.opened_at < y->route.opened_at);
-	if (order == 0 && doubt_of(x, is_steady) >= SILENT)
+	if (order == 0 && doubt_of(x, purpose) >= SILENT)
 		order = (silent_since(x) > silent_since(y)) - (silent_since(x) < silent_since(y));
 	if (order == 0)
 		order = kith_directory_order(&x->service, &y->service);
@@ -183,13 +184,19 @@ static int compare_doubts(const struct kith_offer *x, const struct kith_offer *y
 static int most_doubt_first(const void *a, const void *b)
 {
 	return compare_doubts(*(const struct kith_offer *const *)a,
-			      *(const struct kith_offer *const *)b, false);
+			      *(const struct kith_offer *const *)b, KITH_FOR_ANSWER);
 }
 
 static int most_steady_doubt_first(const void *a, const void *b)
 {
 	return compare_doubts(*(const struct kith_offer *const *)a,
-			      *(const struct kith_offer *const *)b, true);
+			      *(const struct kith_offer *const *)b, KITH_FOR_STEADY);
+}
+
+static int most_keyed_doubt_first(const void *a, const void *b)
+{
+	return compare_doubts(*(const struct kith_offer *const *)a,
+			      *(const struct kith_offer *const *)b, KITH_FOR_KEYS);
 }
 
 /* What the matching instances include. */
@@ -205,7 +212,7 @@ static struct census find_floor(struct kith_selection *s)
 
 	for (uint32_t i = 0; (i = kith_selection_next(s, i)) < s->range.count; i++) {
 		const struct kith_offer *o = kith_range_offer(&s->range, i);
-		const uint32_t doubt = doubt_of(o, s->is_steady);
+		const uint32_t doubt = doubt_of(o, s->purpose);
 
 		if (!kith_selection_lists(s, o))
 			continue;
@@ -223,7 +230,9 @@ static struct census find_floor(struct kith_selection *s)
 	omitted = kith_floor_limit(omitted, eligible);
 	if (omitted > 0) {
 		qsort(doubts, doubtful, sizeof(const struct kith_offer *),
-		      s->is_steady ? most_steady_doubt_first : most_doubt_first);
+		      s->purpose == KITH_FOR_ANSWER   ? most_doubt_first
+		      : s->purpose == KITH_FOR_STEADY ? most_steady_doubt_first
+						      : most_keyed_doubt_first);
 		s->last_omitted = doubts[omitted - 1];
 	}
 	found.has_eligible = eligible > 0;
@@ -266,7 +275,7 @@ void kith_select(struct kith_directory *d, struct kith_selection *s)
 static bool passes(const struct kith_selection *s, const struct kith_offer *o)
 {
 	return is_eligible(s, o) &&
-	       (s->last_omitted == NULL || compare_doubts(o, s->last_omitted, s->is_steady) > 0);
+	       (s->last_omitted == NULL || compare_doubts(o, s->last_omitted, s->purpose) > 0);
 }
 
 bool kith_selects(const struct kith_selection *s, const struct kith_offer *o)

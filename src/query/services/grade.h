@@ -54,6 +54,12 @@ enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o);
 /* Returns whether the instance is in answers while all are critical. */
 bool kith_fails_open(const struct kith_service *s);
 
+enum kith_purpose {
+	KITH_FOR_ANSWER,
+	KITH_FOR_STEADY, /* disregards silence, for callers that are costly to move */
+	KITH_FOR_KEYS	 /* also disregards quarantine, which a member never applies to itself */
+};
+
 /* One query for the instances of one name. It is valid until the directory's next update. */
 struct kith_selection {
 	struct kith_offer_range range;
@@ -61,7 +67,7 @@ struct kith_selection {
 	bool (*matches)(const void *ctx, const struct kith_offer *o);
 	const void *ctx;
 	bool only_passing;
-	bool is_steady; /* disregards silence, for callers that are costly to move */
+	enum kith_purpose purpose;
 	const struct kith_sieve *sieve; /* or NULL; it keeps at least the records that match */
 
 	/* Set by kith_select(). */

@@ -206,7 +206,7 @@ static void scan_name(struct kith_feed *f, struct kith_offer_range range)
 		return;
 	if (f->filter != NULL && !f->was_early)
 		kith_filter_sieve(&sieve, f->query.name, f->filter, f->query.filter, f->app->t.now);
-	steady.is_steady = true;
+	steady.purpose = KITH_FOR_KEYS;
 	kith_select(d, &answer);
 	kith_select(d, &steady);
 	for (uint32_t i = 0; (i = kith_selection_next(&answer, i)) < range.count; i++) {
@@ -236,8 +236,7 @@ static void judge_offer(struct kith_feed *f, struct kith_feed_key key)
 			scan_name(f, range);
 		else
 			put_offer(f, o, f->lists_all || kith_offer_grade(o) == KITH_GRADE_PREFERRED,
-				  kith_offer_grade(o) != KITH_GRADE_OUT && !o->service.quarantined,
-				  false);
+				  kith_offer_grade(o) != KITH_GRADE_OUT, false);
 	}
 	row = row_of(f, key, false);
 	if (row != NULL && row->is_dirty)

@@ -116,7 +116,7 @@ static const struct object results[] = {
 	{"kith.changes", "changes:[]Change lost:bool unlisted?:bool"},
 	{"kith.history", "history:[]HistoryEntry total:int begins?:time churn_begins?:time"},
 	{"kith.services", "services:[]Service total:int next:*text silent?:[]Service "
-			  "steady_total?:int withheld?:{}text"},
+			  "steady_total?:int quarantined?:[]Service withheld?:{}text"},
 	{"kith.watch_services",
 	 "snapshot:bool more:bool removed:[]text services:{}Service silent:{}Service "
 	 "rtts_us?:{}*int"},

@@ -142,12 +142,14 @@ static inline unsigned by_dns(const char *name)
 
 static inline unsigned by_api(const char *request)
 {
-	char *silent;
+	char *omitted;
 
 	http_is(&w, request, 200);
-	silent = strstr(w.text, "\"silent\":[");
-	if (silent != NULL)
-		*silent = '\0';
+	omitted = strstr(w.text, "\"silent\":[");
+	if (omitted == NULL)
+		omitted = strstr(w.text, "\"quarantined\":[");
+	if (omitted != NULL)
+		*omitted = '\0';
 	return ports_in(w.text, "\"port\":");
 }
 

@@ -146,6 +146,7 @@ static void all_interfaces_agree_and_keep_the_floor(void **state)
 		change_something(&rng, sickness);
 		picked = by_pick();
 		m->silent = kith_rng_below(&rng, 15) < sickness;
+		m->quarantined = kith_rng_below(&rng, 15) < sickness;
 		settle();
 		assert_int_equal(by_pick(), picked);
 		expect_agreement();
@@ -175,6 +176,18 @@ static void silence_omits_wakes_and_keeps_the_steady_count(void **state)
 	http_holds(&w, "kith_services{state=\"doubtful\"} 1\n");
 	http_is(&w, "GET /kith/v1/prometheus/services", 200);
 	assert_int_equal(items_with("{\"targets\"", "10.0.0.3:", "_state\":\"doubtful\"", true), 4);
+}
+
+static void quarantine_omits_an_instance_but_moves_no_key(void **state)
+{
+	(void)state;
+	w.rpc.node->members[2].quarantined = true;
+	settle();
+	assert_int_equal(by_pick(), ALL);
+	assert_int_equal(by_dns("web.service.kith"), ALL & ~4);
+	http_is(&w, "GET /kith/v1/services", 200);
+	http_holds(&w, "\"total\":6,\"quarantined\":[{\"name\":\"web\"");
+	assert_null(strstr(w.text, "steady")); /* kith wait does not count the instance */
 }
 
 static void an_omitted_instance_has_no_passing_check(void **state)
@@ -304,6 +317,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(all_interfaces_agree_and_keep_the_floor),
 		TEST(silence_omits_wakes_and_keeps_the_steady_count),
+		TEST(quarantine_omits_an_instance_but_moves_no_key),
 		TEST(an_omitted_instance_has_no_passing_check),
 		TEST(doubt_leaves_each_address_family_an_instance),
 		TEST(a_watcher_that_heard_of_silence_hears_of_the_return),

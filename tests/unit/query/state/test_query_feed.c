@@ -151,6 +151,7 @@ static void compare_services(const struct kith_topic *t)
 	const struct kith_client_service *s = t->copy->answer.services, *picked[KITH_PICKED_MAX];
 	const uint32_t count =
 		kith_copy_pick(t->copy, kith_rendezvous_key(kith_bytes_of("k")), 16, picked);
+	size_t downloaded = 0; /* the candidates of a client that has no watch */
 	struct kith_value_walk walk;
 	struct kith_value item;
 	char body[200];
@@ -161,7 +162,11 @@ static void compare_services(const struct kith_topic *t)
 	     kith_value_next(&walk, &item); s++) {
 		assert_string_equal(s->node, kith_reply_text(&reply, item, "node", ""));
 		assert_int_equal(s->weight, kith_reply_uint(item, "weight", 0));
+		downloaded += kith_reply_bool(item, "steady", true);
 	}
+	downloaded += kith_value_count(kith_value_get(reply.root, "silent")) +
+		      kith_value_count(kith_value_get(reply.root, "quarantined"));
+	assert_int_equal(downloaded, t->copy->candidate_count);
 	if (strcmp(t->key.name, "web") != 0)
 		return;
 	snprintf(body, sizeof(body), "{'name':'web','filter':['%s'],'key':'k','count':16}",
