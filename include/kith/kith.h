@@ -116,7 +116,8 @@ enum kith_out_kind {
 	X(CLOCK_AGREES, clock_agrees, "the local clock is within 30 seconds of the median again") \
 	X(PING, ping, "one path of a requested ping has a result") \
 	X(SERVICE, service, "a service of this node or a live member was added, changed or removed") \
-	X(RENEWED, renewed, "this node has a renewed certificate: store it for the next start")
+	X(RENEWED, renewed, "this node has a renewed certificate: store it for the next start") \
+	X(RESTARTED, restarted, "a new process runs the member, whether or not its status changed")
 enum kith_event_kind {
 #define KITH_ROW_(upper, lower, help) KITH_EVENT_##upper,
 	KITH_EVENTS(KITH_ROW_)

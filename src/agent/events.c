@@ -135,7 +135,7 @@ void kith_agent_events_add(struct kith_agent_events *q, const struct kith_node *
 		push(q, KITH_AGENT_WARNING, problem, e);
 	else if (e->kind == KITH_EVENT_SERVICE)
 		push(q, KITH_AGENT_SERVICE, changes[e->change], e);
-	else if (e->kind <= KITH_EVENT_REAPED)
+	else if (e->kind <= KITH_EVENT_REAPED || e->kind == KITH_EVENT_RESTARTED)
 		push(q, KITH_AGENT_MEMBER, kith_event_name(e->kind), e);
 	else
 		push(q, KITH_AGENT_OTHER, kith_event_name(e->kind), e);

@@ -258,6 +258,7 @@ void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
 	case KITH_EVENT_LEAVE_DONE: /* the stop says so */
 	case KITH_EVENT_PING:       /* who asked is answered */
 	case KITH_EVENT_RENEWED:    /* said when it is kept */
+	case KITH_EVENT_RESTARTED:  /* the services of a host outlive its kithd */
 	case KITH_EVENT_COUNT:
 		break;
 	}

@@ -369,13 +369,14 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 	const bool was_up = kith_peer_is_up(p) || p->status == KITH_STATUS_RESTARTING;
 	const bool refutes = is_refutation(p, record);
 	const bool stays = status != KITH_STATUS_LEFT && p->status != KITH_STATUS_LEFT;
+	const bool is_new_process = record->epoch != p->record->epoch;
 
 	if (!kith_map_reserve(&n->peers->by_sid, 1) ||
 	    (status == KITH_STATUS_RESTARTING && kith_ledger(n, p) == NULL))
 		return false;
 	if (refutes)
 		n->peer_hooks->refuted(n, p);
-	if (record->epoch != p->record->epoch)
+	if (is_new_process)
 		n->peer_hooks->probes_obsolete(n, p); /* what they find out is of the life before */
 	p->is_renewed = p->is_renewed || certificate != p->certificate;
 	count_out(n, p);
@@ -388,6 +389,8 @@ bool kith_peer_record(struct kith_node *n, struct kith_peer *p, struct kith_cert
 		kith_peer_set_status(n, p, status, &p->record->mid);
 	if (visible && stays && !p->is_self && !kith_flap_is_quarantined(p))
 		announce(n, p, KITH_EVENT_UPDATED, p->status, NULL);
+	if (is_new_process && stays && !p->is_self) /* in quarantine too: its memory is lost */
+		announce(n, p, KITH_EVENT_RESTARTED, p->status, NULL);
 	start_absence(n, p);
 	kith_silence_on_record(n, p, false, refutes);
 	n->peer_hooks->record_changed(n, p, was_up);

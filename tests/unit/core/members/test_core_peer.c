@@ -199,12 +199,36 @@ static void the_root_is_that_of_now(void **state)
 	fix_end(&f);
 }
 
+static void only_a_new_process_is_a_restart(void **state)
+{
+	struct person p;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	fails(&f, person_joins(&f, &p, 1));
+	kith_session_new(&p.session, &f.n->secret, &f.n->cid, &p.id.mid);
+	memcpy(p.body.session_pk, p.session.pk, sizeof(p.body.session_pk));
+	p.seq++; /* it refutes its failure, and has rotated its session */
+	assert_int_equal(person_known(&f, &p)->status, KITH_STATUS_ALIVE);
+	fix_collect(&f);
+	assert_int_equal(fix_events(&f, KITH_EVENT_RESTARTED), 0);
+	fix_forget(&f);
+	p.epoch++;
+	assert_non_null(person_known(&f, &p));
+	fix_collect(&f);
+	assert_int_equal(fix_events(&f, KITH_EVENT_RESTARTED), 1);
+	assert_int_equal(fix_events(&f, KITH_EVENT_ALIVE) + fix_events(&f, KITH_EVENT_UPDATED), 0);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(isolation_is_judged_when_a_member_is_added),
 		cmocka_unit_test(old_failures_count_only_for_a_node_that_is_alone),
 		cmocka_unit_test(members_are_forgotten_at_the_full_minute),
+		cmocka_unit_test(only_a_new_process_is_a_restart),
 		cmocka_unit_test(the_root_is_that_of_now),
 		cmocka_unit_test(who_expires_is_forgotten),
 		cmocka_unit_test(the_gone_are_forgotten_in_their_time),
