@@ -9,6 +9,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+enum { NAME_SLOTS = 4096 };
+
 /* The candidates of one service, hashed beforehand. */
 struct entry {
 	struct entry *next;
@@ -22,7 +24,19 @@ struct kith_pick_cache {
 	pthread_mutex_t mutex; /* a pick takes a const agent, so programs may run several at once */
 	struct entry *first;   /* owned; the most recently used */
 	struct kith_directory directory; /* empty until the first pick */
+	bool was_picked[NAME_SLOTS];	 /* by a hash of the name; a collision costs only memory */
 };
+
+static size_t slot_of(struct kith_bytes name)
+{
+	return kith_rendezvous_key(name) % NAME_SLOTS;
+}
+
+/* A copy of every service would stall the member for most of a second in a large cluster. */
+static bool was_picked(const void *cache, struct kith_bytes name)
+{
+	return ((const struct kith_pick_cache *)cache)->was_picked[slot_of(name)];
+}
 
 struct kith_pick_cache *kith_pick_cache_new(void)
 {
@@ -107,7 +121,7 @@ static bool refresh(struct entry *e, struct kith_offer_range range)
 	return true;
 }
 
-/* The results come from the node, because the directory's copies end with another thread's pick. */
+/* The results come from the node, because another thread's pick may update the directory. */
 static int pick(struct kith_pick_cache *cache, const char *service, struct kith_bytes key,
 		struct kith_service *picked, uint32_t most)
 {
@@ -136,11 +150,18 @@ int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *
 			 const char *service, struct kith_bytes key, struct kith_service *picked,
 			 uint32_t most)
 {
+	const size_t slot = slot_of(kith_bytes_of(service));
 	int result;
 
 	pthread_mutex_lock(&cache->mutex);
-	if (cache->directory.node == NULL)
+	if (cache->directory.node == NULL) {
 		kith_directory_init(&cache->directory, node, &kith_alloc_libc, 0);
+		cache->directory.wants = was_picked;
+		cache->directory.wants_ctx = cache;
+	}
+	if (!cache->was_picked[slot])
+		kith_directory_rescan(&cache->directory);
+	cache->was_picked[slot] = true;
 	result = kith_directory_update(&cache->directory);
 	if (result == 0)
 		result = pick(cache, service, key, picked, most);

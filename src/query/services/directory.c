@@ -4,6 +4,11 @@
 #include "base/time.h"
 #include "query/services/directory_in.h"
 
+static bool is_wanted(const struct kith_directory *d, const struct kith_service *s)
+{
+	return d->wants == NULL || d->wants(d->wants_ctx, s->name);
+}
+
 static int put_service(struct kith_directory *d, const struct kith_service *s)
 {
 	struct kith_listed_member *owner = kith_listed_member_find(d, &s->owner);
@@ -25,7 +30,7 @@ static int scan(struct kith_directory *d)
 	while (rc == 0 && kith_node_members(d->node, &member_cursor, &m))
 		rc = kith_listed_member_put(d, &m);
 	while (rc == 0 && kith_node_services(d->node, &service_cursor, &s))
-		rc = put_service(d, &s);
+		rc = is_wanted(d, &s) ? put_service(d, &s) : 0;
 	if (rc == 0)
 		kith_listed_members_sweep(d);
 	return rc;
@@ -43,8 +48,9 @@ static int apply(struct kith_directory *d, const struct kith_delta *delta)
 		kith_listed_member_drop(d, &delta->mid);
 		break;
 	case KITH_DELTA_SERVICE:
-		return put_service(d, &delta->service);
 	case KITH_DELTA_SERVICE_GONE:
+		if (delta->kind == KITH_DELTA_SERVICE && is_wanted(d, &delta->service))
+			return put_service(d, &delta->service);
 		owner = kith_listed_member_find(d, &delta->mid);
 		if (owner != NULL)
 			kith_listed_offer_drop(d, owner, delta->service.key);
@@ -156,6 +162,12 @@ int kith_directory_restore(struct kith_directory *d)
 		d->names.is_restored |= !m->self;
 	}
 	return rc;
+}
+
+void kith_directory_rescan(struct kith_directory *d)
+{
+	d->changes = UINT64_MAX; /* makes the snapshot stale */
+	d->cursor = KITH_DELTAS_START;
 }
 
 void kith_directory_expire(struct kith_directory *d)

@@ -66,6 +66,9 @@ struct kith_ranked;
 struct kith_directory {
 	const struct kith_offers *local; /* borrowed; see kith_directory_list_unsigned() */
 	int (*scan_local)(struct kith_directory *d);
+	/* Limits the directory to some services; NULL: it has all. Rescan when the limit changes. */
+	bool (*wants)(const void *ctx, struct kith_bytes name);
+	const void *wants_ctx;
 	const struct kith_node *node;   /* borrowed */
 	const struct kith_alloc *alloc; /* borrowed */
 	struct {                        /* owned; see directory_in.h */
@@ -116,6 +119,8 @@ void kith_directory_fini(struct kith_directory *d);
 KITH_MUST_USE int kith_directory_update(struct kith_directory *d);
 /* The same for frequent callers: it postpones a full scan that closely follows another. */
 KITH_MUST_USE int kith_directory_follow(struct kith_directory *d, kith_us now);
+/* Makes the next update compare the whole directory with the node. */
+void kith_directory_rescan(struct kith_directory *d);
 /* This host changed something itself: nobody follows a snapshot without it. */
 void kith_directory_expire(struct kith_directory *d);
 /* Lists the local node and its services although the node cannot start and sign them. Each call

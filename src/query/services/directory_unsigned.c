@@ -19,12 +19,20 @@ static int scan_unsigned(struct kith_directory *d)
 
 		kith_offers_def(d->local, offer, &verdict, &def);
 		s = (struct kith_service){
-			.owner = self.mid, .self = true, .status = self.status,
-			.name = kith_bytes_of(def.name), .id = kith_bytes_of(def.id),
+			.owner = self.mid,
+			.self = true,
+			.status = self.status,
+			.name = kith_bytes_of(def.name),
+			.id = kith_bytes_of(def.id),
 			.note = kith_bytes_of(def.note != NULL ? def.note : ""),
-			.port = def.port, .weight = def.weight,
-			.maintenance = def.maintenance, .health = def.health,
-			.addrs = def.addrs, .ports = def.ports, .tags = def.tags, .meta = def.meta,
+			.port = def.port,
+			.weight = def.weight,
+			.maintenance = def.maintenance,
+			.health = def.health,
+			.addrs = def.addrs,
+			.ports = def.ports,
+			.tags = def.tags,
+			.meta = def.meta,
 		};
 		memcpy(s.key, &i, sizeof(i)); /* only the node derives real keys */
 		rc = kith_listed_offer_put(d, kith_listed_member_find(d, &self.mid), &s);
@@ -36,6 +44,5 @@ void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_of
 {
 	d->local = local;
 	d->scan_local = scan_unsigned;
-	d->changes = UINT64_MAX; /* makes the snapshot stale */
-	d->cursor = KITH_DELTAS_START;
+	kith_directory_rescan(d);
 }
