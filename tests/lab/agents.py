@@ -2,6 +2,7 @@
 """Clusters of kithd or Serf with event handlers, on loopback, and a client of their RPC."""
 
 import os
+import shlex
 import socket
 import struct
 import subprocess
@@ -9,8 +10,9 @@ import tempfile
 from pathlib import Path
 
 import aged
-from lab import BOUND_S, KITH, KITHD, _die_with_parent, becomes_true
+from lab import BOUND_S, BUILD, KITH, KITHD, _die_with_parent, becomes_true
 
+SOURCE = Path(__file__).resolve().parents[2]
 NUMBERS = dict(zip(range(0xCA, 0xD4), "fdBHIQbhiq"))
 LENGTHS = dict(zip((0xC4, 0xC5, 0xC6, 0xD9, 0xDA, 0xDB, 0xDC, 0xDD, 0xDE, 0xDF), "BHIBHIHIHI"))
 CONSTANTS = {0xC0: None, 0xC2: False, 0xC3: True}
@@ -84,6 +86,16 @@ def until(condition):
 
 def kith(*words, **more):
     return subprocess.run([KITH, *words], text=True, capture_output=True, timeout=BOUND_S, **more)
+
+
+def build(lab, source):
+    """Compiles a program of this tree against the shared libkith, and returns its path."""
+    program, libs = Path(lab.directory.name, "member"), Path(BUILD, ".libs").resolve()
+    sanitizer = [f"-fsanitize={name}" for name in os.environ.get("SANITIZER", "").split()]
+    subprocess.run([*shlex.split(os.environ.get("CC") or "cc"), *sanitizer, f"-I{SOURCE}/include",
+                    SOURCE / source, "-o", program, f"-L{libs}", "-lkith",
+                    f"-Wl,-rpath,{libs}"], check=True)
+    return program
 
 
 class Agent:

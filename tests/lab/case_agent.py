@@ -3,23 +3,12 @@
 """An embedded member with its default address, on networks that change."""
 
 import os
-import shlex
 import subprocess
 from pathlib import Path
 
+from agents import build
 from datacenter import SEED_NAME, NameServer, add_other_cards, advertised, ip, reaches, start
 from lab import BOUND_S, BUILD, run, scene, wait_for
-
-SOURCE = Path(__file__).resolve().parents[2]
-
-
-def build(lab, source):
-    program, libs = Path(lab.directory.name, "member"), Path(BUILD, ".libs").resolve()
-    sanitizer = [f"-fsanitize={name}" for name in os.environ.get("SANITIZER", "").split()]
-    subprocess.run([*shlex.split(os.environ.get("CC") or "cc"), *sanitizer, f"-I{SOURCE}/include",
-                    SOURCE / source, "-o", program, f"-L{libs}", "-lkith",
-                    f"-Wl,-rpath,{libs}"], check=True)
-    return program
 
 
 def start_member(lab, host, *listen):

@@ -16,6 +16,7 @@ slow_scripts += \
 	%D%/case_aged.py \
 	%D%/case_agent.py \
 	%D%/case_blocked_udp.py \
+	%D%/case_cache.py \
 	%D%/case_crash.py \
 	%D%/case_cut.py \
 	%D%/case_discovery.py \
@@ -65,6 +66,7 @@ EXTRA_DIST += %D%/long_consul_catalog.py %D%/long_consul_go.py %D%/consul_caller
 EXTRA_DIST += %D%/long_consul_files.py
 EXTRA_DIST += %D%/aged.py %D%/torture/readiness.py
 EXTRA_DIST += %D%/long_consul_move.py %D%/move_clients.py
+EXTRA_DIST += %D%/cache.c
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 EXTRA_DIST += %D%/long_diagnosis.py %D%/troubles.py %D%/troubles_local.py
 
