@@ -274,6 +274,24 @@ static void an_expired_host_is_unready_until_it_has_synchronised_again(void **st
 	cluster_free(&c);
 }
 
+static void renewed_seeds_need_only_each_other(void **state)
+{
+	struct cluster *c = new_cluster(2, 2, 0);
+
+	(void)state;
+	for (uint32_t i = 0; i < 2; i++)
+		start(c, i);
+	cluster_run(c, 20 * S);
+	for (uint32_t i = 0; i < 2; i++)
+		cluster_renew(c, i, 200 - HOUR_S);
+	cluster_run(c, 300 * S);
+	for (uint32_t i = 0; i < 2; i++)
+		cluster_renew(c, i, HOUR_S);
+	for (uint32_t i = 0; i < 2; i++)
+		becomes_ready(c, i, 0, 2 * S);
+	cluster_free(&c);
+}
+
 static void a_host_that_never_had_a_peer_outlasts_its_certificate(void **state)
 {
 	struct cluster *c = running(1);
@@ -401,6 +419,7 @@ int main(void)
 		cmocka_unit_test(a_likely_first_host_is_a_newcomer_if_a_seed_refuses_it),
 		cmocka_unit_test(an_expelled_first_host_is_never_ready_alone),
 		cmocka_unit_test(an_expired_host_is_unready_until_it_has_synchronised_again),
+		cmocka_unit_test(renewed_seeds_need_only_each_other),
 		cmocka_unit_test(a_host_that_never_had_a_peer_outlasts_its_certificate),
 		cmocka_unit_test(a_revived_first_host_is_not_alone_while_it_refuses_certificates),
 		cmocka_unit_test(a_host_that_loses_members_to_its_clock_is_unready),

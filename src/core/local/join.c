@@ -421,7 +421,7 @@ void kith_join_retry(struct kith_node *n)
 void kith_join_again(struct kith_node *n)
 {
 	for (uint32_t i = 0; i < n->join->seed_count; i++)
-		n->join->dials[i].seed.tried = false;
+		n->join->dials[i].seed.tried &= n->join->dials[i].seed.result == KITH_SEED_SELF;
 	kith_join_retry(n);
 	kith_timer_set_earlier(n, &n->partners->timer, n->now);
 }

@@ -50,7 +50,7 @@ void kith_join_stop(struct kith_node *n);
 void kith_join_wake(struct kith_node *n);
 /* The local address or key changed: seeds that were unreachable are dialled again at once. */
 void kith_join_retry(struct kith_node *n);
-/* The view is outdated, so the earlier answers of the seeds count no more. */
+/* The view is outdated, so the earlier answers of other hosts count no more. */
 void kith_join_again(struct kith_node *n);
 /* A sync is complete. A node that is still waiting dials its unanswered seeds soon. */
 void kith_join_hurry(struct kith_node *n);
