@@ -207,6 +207,24 @@ static void a_seed_that_has_left_delays_no_cold_start(void **state)
 	cluster_free(&c);
 }
 
+static void a_remembered_member_is_asked_before_a_cold_start(void **state)
+{
+	struct cluster *c = running(3);
+
+	(void)state;
+	cluster_crash(c, 0);
+	cluster_crash(c, 1);
+	cluster_run(c, (HOUR_S + 10) * S);
+	cluster_clog(c, 2, S);
+	start(c, 0);
+	start(c, 1);
+	for (uint32_t i = 0; i < 2; i++) {
+		becomes_ready(c, i, 0, 3 * S);
+		assert_int_equal(cluster_offered(c, i, 2, "web"), 80);
+	}
+	cluster_free(&c);
+}
+
 /* No honest member greets without finishing a sync, so the test sets what a greeting would. */
 static void a_ready_member_rules_out_a_cold_start_for_five_minutes(void **state)
 {
@@ -415,6 +433,7 @@ int main(void)
 		cmocka_unit_test(hosts_that_start_together_are_ready_once_they_know_all_seeds),
 		cmocka_unit_test(newcomers_wait_for_a_silent_seed_but_not_for_ever),
 		cmocka_unit_test(a_seed_that_has_left_delays_no_cold_start),
+		cmocka_unit_test(a_remembered_member_is_asked_before_a_cold_start),
 		cmocka_unit_test(a_ready_member_rules_out_a_cold_start_for_five_minutes),
 		cmocka_unit_test(a_likely_first_host_is_a_newcomer_if_a_seed_refuses_it),
 		cmocka_unit_test(an_expelled_first_host_is_never_ready_alone),

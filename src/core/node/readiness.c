@@ -82,6 +82,7 @@ static kith_us cold_start_at(const struct kith_node *n)
 	const struct kith_readiness *r = n->readiness;
 	const struct seeds seeds = survey_seeds(n);
 	const bool has_synced = r->synced_at != KITH_NEVER;
+	const bool has_asked_all = n->partners->is_joined && !seeds.has_pending;
 	const bool is_first =
 		has_input(n, KITH_READY_FIRST) ||
 		(has_input(n, KITH_READY_LIKELY_FIRST) && (seeds.has_self || !seeds.has_refusal));
@@ -91,7 +92,7 @@ static kith_us cold_start_at(const struct kith_node *n)
 		return KITH_NEVER;
 	if (kith_partner_is_learning(n))
 		return (has_synced ? r->synced_at : r->began_at) + KITH_READY_LEARNING_US;
-	if ((!seeds.has_pending && (has_synced || is_founding)) || !kith_own_is_started(n))
+	if ((has_asked_all && (has_synced || is_founding)) || !kith_own_is_started(n))
 		return r->began_at;
 	if (is_founding)
 		return r->began_at + KITH_READY_FIRST_US;
