@@ -124,7 +124,7 @@ enum kith_ready {
 	KITH_READY_NO	    /* as WAITING, but the view is wrong, so no sync makes the node informed */
 };
 /* Reports whether the host takes the view for complete, for a host with rules of its own. From then on,
- * kith_node_readiness() does nothing and returns NULL. */
+ * kith_node_readiness() applies no rule, and only repeats kith_view.informed. */
 KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
 
 /* What only the host knows about its readiness. */

@@ -187,9 +187,9 @@ static const struct kith_event none = {.kind = KITH_EVENT_COUNT};
 
 void kith_agent_events_readiness(struct kith_agent_events *q, const char *cause)
 {
-	if (cause == NULL)
+	if (cause == NULL && !q->is_informed)
 		push(q, KITH_AGENT_OTHER, "informed", &none);
-	else if (q->is_informed)
+	else if (cause != NULL && q->is_informed)
 		kith_agent_warn(q, "this member is no longer informed: %s", cause);
 	q->is_informed = cause == NULL;
 }

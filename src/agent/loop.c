@@ -132,11 +132,14 @@ static void on_clock(void *agent)
 				self.name, (long long)(self.certificate_not_after - now_s) / 3600);
 }
 
+/* A loss precedes the events that it causes. tick() reports a gain, after the events that led to
+ * it. */
 static void on_readiness(void *agent)
 {
 	struct kith_agent *a = agent;
 
-	kith_agent_events_readiness(&a->events, a->runtime.unready);
+	if (a->runtime.unready != NULL)
+		kith_agent_events_readiness(&a->events, a->runtime.unready);
 }
 
 /* --- the start ------------------------------------------------------------------------------- */
@@ -181,18 +184,10 @@ bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
 
 /* --- outputs --------------------------------------------------------------------------------- */
 
-static bool is_self(const struct kith_agent *a, const struct kith_mid *mid)
-{
-	struct kith_member self;
-
-	kith_node_self(a->node, &self);
-	return memcmp(&self.mid, mid, sizeof *mid) == 0;
-}
-
 static void on_event(struct kith_agent *a, const struct kith_event *e)
 {
 	kith_agent_events_add(&a->events, a->node, e);
-	if (e->kind == KITH_EVENT_REVOKED && is_self(a, &e->mid))
+	if (e->kind == KITH_EVENT_REVOKED && kith_runtime_is_self(&a->runtime, &e->mid))
 		a->end = KITH_EREVOKED;
 	else if (e->kind == KITH_EVENT_LEAVE_DONE && a->end == 0)
 		a->end = KITH_ESTATE;
@@ -230,6 +225,7 @@ static kith_us tick(struct kith_agent *a)
 	kith_runtime_tick(&a->runtime);
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
+	kith_agent_events_readiness(&a->events, a->runtime.unready);
 	at = kith_us_min(kith_agent_transport_tick(a), a->follow.due);
 	kith_agent_events_messages(&a->events, a->node);
 	return kith_us_min(at, kith_runtime_end_turn(&a->runtime));

@@ -91,7 +91,7 @@ void kith_runtime_tick(struct kith_runtime *rt)
 
 /* --- the node's output ----------------------------------------------------------------------- */
 
-static bool is_self(const struct kith_runtime *rt, const struct kith_mid *mid)
+bool kith_runtime_is_self(const struct kith_runtime *rt, const struct kith_mid *mid)
 {
 	struct kith_member self;
 
@@ -105,7 +105,7 @@ static void on_event(struct kith_runtime *rt, const struct kith_event *e)
 	rt->forget.has_new_failure |= e->kind == KITH_EVENT_FAILED || e->kind == KITH_EVENT_LEFT;
 	/* No event of a stranger causes a write. */
 	if (e->kind <= KITH_EVENT_REAPED ||
-	    (e->kind == KITH_EVENT_SERVICE && !is_self(rt, &e->mid)))
+	    (e->kind == KITH_EVENT_SERVICE && !kith_runtime_is_self(rt, &e->mid)))
 		kith_snapshot_changed(&rt->snapshot);
 	else if (e->kind == KITH_EVENT_SERVICE)
 		kith_netwatch_touch(rt->netwatch); /* its address may decide the choice */
@@ -113,7 +113,7 @@ static void on_event(struct kith_runtime *rt, const struct kith_event *e)
 		kith_node_service_retract_all(rt->node, kith_clock_now());
 	else if (e->kind == KITH_EVENT_RENEWED)
 		kith_renewal_store(&rt->renewal, rt->join_path);
-	if (e->kind == KITH_EVENT_REVOKED && is_self(rt, &e->mid))
+	if (e->kind == KITH_EVENT_REVOKED && kith_runtime_is_self(rt, &e->mid))
 		kith_state_mark_revoked(rt->state, true);
 }
 

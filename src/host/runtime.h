@@ -78,6 +78,7 @@ void kith_runtime_clock_set(struct kith_runtime *rt);
 void kith_runtime_tick(struct kith_runtime *rt);
 /* Takes every output of the node, after the owner has used the bytes that it lends. */
 void kith_runtime_output(struct kith_runtime *rt, const struct kith_out *out);
+bool kith_runtime_is_self(const struct kith_runtime *rt, const struct kith_mid *mid);
 /* Starts the writes that are due. Returns the next deadline, the node's included. */
 kith_us kith_runtime_end_turn(struct kith_runtime *rt);
 

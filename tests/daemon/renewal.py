@@ -137,6 +137,30 @@ def expired_embedded():
         check("an expired embedded member returns with its former key", until(lambda: first.sees(host)))
 
 
+def embedded_clock_step():
+    clock, wrong = Clock("all"), Clock("wrong")
+    first = found(clock, "a")
+    first.start()
+    first.kith("register", "web:80")
+    host = Host("app", wrong)
+    host.install(first.kith("admit", "app").stdout.replace("127.0.0.1:1\n", first.listen + "\n"))
+    if not host.embed():
+        return
+
+    def events():
+        return [line.strip() for line in host.log.read_text().splitlines()]
+
+    until(lambda: "informed" in events())
+    check("an embedded member is informed after the events of its view",
+          {"a joined", "a added"} <= set(events()[:events().index("informed")]), events())
+    until(lambda: first.member("app")["rtt_us"] is not None)
+    wrong.set(550)
+    check("a step of its clock ends that",
+          until(lambda: any("no longer informed" in e for e in events())), events())
+    wrong.set(0)
+    check("and the right time restores it", until(lambda: events().count("informed") == 2), events())
+
+
 def clock_step():
     """The host takes its peer's certificate for expired, and drops that peer."""
     clock, wrong = Clock("all"), Clock("wrong")
@@ -199,4 +223,5 @@ def first_host_after_step():
         check(f"the first host is not ready after its {start} restart", not sync["ready"], sync)
 
 
-run(restart_after_step, first_host_after_step, renewer, storing, expired, expired_embedded, clock_step)
+run(restart_after_step, first_host_after_step, renewer, storing, expired, expired_embedded, clock_step,
+    embedded_clock_step)

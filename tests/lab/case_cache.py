@@ -62,7 +62,8 @@ def cold_start(cache):
     for host in cache.hosts:
         cache.start(host)
     wait_agreed(cache.hosts, "after a cold start, all agree")
-    say(f"informed: {[view(host)['informed'] for host in cache.hosts]}")
+    wait_for(lambda: all(view(host)["informed"] and " informed" in lines(host) for host in cache.hosts),
+             BOUND_S, "all are informed, and have an event for that")
 
 
 def quick_restart(cache):

@@ -225,7 +225,7 @@ const char *kith_node_readiness(struct kith_node *n, unsigned inputs)
 	struct kith_readiness *r = n->readiness;
 
 	if (r->is_manual)
-		return NULL;
+		return n->partners->is_informed ? NULL : no_member;
 	if (!r->is_judged) {
 		r->is_judged = true;
 		r->cause = starting;
