@@ -60,12 +60,12 @@ void kith_runtime_clock_set(struct kith_runtime *rt)
 
 /* --- readiness ------------------------------------------------------------------------------- */
 
-/* kith join --first may leave its mark while the member runs. */
 static void judge_readiness(struct kith_runtime *rt)
 {
 	const char *was = rt->unready;
 	unsigned inputs = rt->ready_inputs;
 
+	/* kith join --first may leave its mark while the member runs. */
 	if (was != NULL && !rt->is_of_ticket && kith_state_is_first(rt->state->path))
 		inputs |= KITH_READY_LIKELY_FIRST;
 	if (was != NULL && kith_seeder_unresolved(rt->seeder) != NULL)
@@ -81,6 +81,7 @@ void kith_runtime_tick(struct kith_runtime *rt)
 {
 	const bool was_ready = rt->unready == NULL;
 
+	rt->has_run = true;
 	follow_clock(rt);
 	kith_netwatch_tick(rt->netwatch);
 	kith_node_tick(rt->node, kith_clock_now());
@@ -103,10 +104,9 @@ static void on_event(struct kith_runtime *rt, const struct kith_event *e)
 {
 	kith_netwatch_event(rt->netwatch, e);
 	rt->forget.has_new_failure |= e->kind == KITH_EVENT_FAILED || e->kind == KITH_EVENT_LEFT;
-	/* No event of a stranger causes a write. */
 	if (e->kind <= KITH_EVENT_REAPED ||
 	    (e->kind == KITH_EVENT_SERVICE && !kith_runtime_is_self(rt, &e->mid)))
-		kith_snapshot_changed(&rt->snapshot);
+		kith_snapshot_changed(&rt->snapshot); /* no stranger can cause these events */
 	else if (e->kind == KITH_EVENT_SERVICE)
 		kith_netwatch_touch(rt->netwatch); /* its address may decide the choice */
 	else if (e->kind == KITH_EVENT_DUPLICATE)  /* the state directory may be a backup */
@@ -228,7 +228,7 @@ void kith_runtime_stop(struct kith_runtime *rt)
 {
 	if (rt->saver == NULL)
 		return;
-	if (rt->snapshot.node != NULL)
+	if (rt->has_run) /* a failed start must not spoil the snapshot of a ready process */
 		(void)kith_snapshot_save(&rt->snapshot);
 	kith_saver_free(&rt->saver);
 	kith_renewal_store_fini(&rt->renewal);

@@ -18,13 +18,12 @@
 #include "host/renewal.h"
 #include "host/rotation.h"
 
-/* Each hook gets `ctx`. `why` is NULL after a successful write, and otherwise explains the failure.
- */
+/* Each hook gets `ctx`. `why` is NULL after a successful write, or else explains the failure. */
 struct kith_runtime_hooks {
 	void (*on_saved)(void *ctx, enum kith_save what, uint64_t token, const char *why);
 	void (*on_renewed)(void *ctx, const char *why);
 	void (*on_rotated)(void *ctx, const char *why);
-	/* The node has the wall clock: at the start, once a minute and after a step. */
+	/* The node has the wall clock: in the first tick, once a minute and after a step. */
 	void (*on_clock)(void *ctx);
 	/* `unready` has changed. The node's events of this turn follow. */
 	void (*on_readiness)(void *ctx);
@@ -57,7 +56,7 @@ struct kith_runtime {
 	struct kith_forget_cursor forget;
 	char join_path[KITH_PATH_MAX];
 	unsigned ready_inputs; /* those of enum kith_ready_input that never change */
-	bool is_of_ticket;
+	bool is_of_ticket, has_run;
 	kith_us epoch_due, renewal_due, clock_due;
 	int64_t boot_unix_ms; /* constant while nobody sets the wall clock */
 };

@@ -9,7 +9,7 @@
  *	0 ver=1 | 1 kind | 2 status | 3 flags | 4 written u32 | 8 answered u32 | 12 since u32 |
  *	16 mid[16] | 32 body ... | len-16 mac[16]        times in unix seconds, 0 = never
  *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
- *	flag 1: the host was ready (kith_node_set_ready()); flag 2: it was neither ready nor informed,
+ *	flag 1: the host was ready (core/node/readiness.h); flag 2: it was neither ready nor informed,
  *	or it was expelled or expired
  *	flag 3: the member is restarting and silent
  *	`since` of a mark: the last answer from a member on this node's port

@@ -36,7 +36,7 @@ struct kith_readiness {
 	bool is_manual;	   /* the host has called kith_node_set_ready(), so they never do */
 	unsigned inputs;   /* enum kith_ready_input, as the host last gave them */
 	const char *cause; /* static; why the node is not ready, or NULL */
-	bool had_peers;	   /* its view is that of an old snapshot, or from before a withdrawal */
+	bool had_peers;	   /* its view is outdated: from an old snapshot, an expiry or a step */
 	uint32_t members_before_step; /* 0 while no step of the clock counts */
 	kith_us began_at, synced_at;  /* of the wait; its first sync; or KITH_NEVER */
 	struct kith_timer timer;
