@@ -77,12 +77,11 @@ static void on_readiness(void *daemon)
 		kith_handover_serve(d->host.loop);
 }
 
-static void on_forgetting(void *daemon, const struct kith_broadcast *e, const struct kith_member *m,
-			  bool is_prune)
+static void on_forgetting(void *daemon, const struct kith_broadcast *e, const struct kith_member *m)
 {
 	struct kith_daemon *d = daemon;
 
-	kith_rpc_forgetting(d->rpc, e, m, is_prune);
+	kith_rpc_forgetting(d->rpc, e, m);
 }
 
 /* --- life ------------------------------------------------------------------------------------ */

@@ -18,18 +18,20 @@ bool kith_forget_apply(struct kith_forget_cursor *c, struct kith_node *node, kit
 	}
 	c->has_new_failure = false;
 	while (kith_node_user_event_next(node, c->seen_index, &e)) {
+		bool applies, is_due;
+
 		c->seen_index = e.index;
-		if (e.expired || !kith_forget_event_read(&e, &request) ||
-		    !kith_forget_event_member(node, &request, &m) ||
-		    !kith_forget_event_allowed(node, e.certificate->issuer, &m))
+		if (e.expired || !kith_forget_event_read(&e, &request))
 			continue;
-		if (kith_can_forget(&m)) {
-			if (on_forgetting != NULL)
-				on_forgetting(ctx, &e, &m, request.is_prune);
+		applies = kith_forget_event_member(node, &request, &m) &&
+			  kith_forget_event_allowed(node, e.certificate->issuer, &m);
+		is_due = applies && kith_can_forget(&m);
+		if (on_forgetting != NULL)
+			on_forgetting(ctx, &e, is_due ? &m : NULL);
+		if (is_due)
 			has_forgotten |= kith_node_forget(node, now, &request.mid) == 0;
-		} else if (c->early_index == 0) {
+		else if (applies && c->early_index == 0)
 			c->early_index = e.index;
-		}
 	}
 	return has_forgotten;
 }

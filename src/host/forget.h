@@ -13,9 +13,10 @@ struct kith_forget_cursor {
 	bool has_new_failure; /* the caller sets it when a member fails or leaves */
 };
 
-/* The node is about to forget m because of e. See query/services/forget.h for is_prune. */
+/* Gets each such event in its order, and perhaps again. `m` is the member that the node is about to
+ * forget because of it, or NULL. */
 typedef void kith_forgetting_f(void *ctx, const struct kith_broadcast *e,
-			       const struct kith_member *m, bool is_prune);
+			       const struct kith_member *m);
 
 /* Reads the new user events. Returns whether the node has forgotten a member. `on_forgetting` may
  * be NULL. */

@@ -77,24 +77,23 @@ void kith_native_sender(struct kith_request *r)
 	kith_reply_end(r);
 }
 
-bool kith_user_events_next(struct kith_broadcaster *s, struct kith_broadcast *e)
+void kith_user_events_tick(struct kith_broadcaster *s)
 {
+	struct kith_broadcast e;
 	char text[64];
 
-	while (kith_node_user_event_next(s->app->host.node, s->event_index, e)) {
-		s->event_index = e->index;
-		if (e->ltime > s->event_ltime)
-			s->event_ltime = e->ltime;
-		s->app->counters.events_lost += e->lost;
-		if (e->lost > 0) {
-			snprintf(text, sizeof(text), "lost %u events before", (unsigned)e->lost);
-			kith_sending_log(s->app, KITH_RPC_WARN, text, e);
+	while (kith_node_user_event_next(s->app->host.node, s->event_index, &e)) {
+		s->event_index = e.index;
+		if (e.ltime > s->event_ltime)
+			s->event_ltime = e.ltime;
+		s->app->counters.events_lost += e.lost;
+		if (e.lost > 0) {
+			snprintf(text, sizeof(text), "lost %u events before", (unsigned)e.lost);
+			kith_sending_log(s->app, KITH_RPC_WARN, text, &e);
 		}
-		if (e->expired)
+		if (e.expired)
 			continue;
 		s->app->counters.events++;
-		kith_sending_log(s->app, KITH_RPC_DEBUG, "received event", e);
-		return true;
+		kith_sending_log(s->app, KITH_RPC_DEBUG, "received event", &e);
 	}
-	return false;
 }

@@ -11,7 +11,7 @@ bool kith_user_event_send(struct kith_request *r, const struct kith_content *con
 void kith_native_event(struct kith_request *r);
 /* kith.sender: a handler asks whether to run an event or query that has waited. */
 void kith_native_sender(struct kith_request *r);
-/* Takes the next event that has arrived and not expired. Returns false if there is none. */
-bool kith_user_events_next(struct kith_broadcaster *s, struct kith_broadcast *e);
+/* Counts and logs the events that have arrived. */
+void kith_user_events_tick(struct kith_broadcaster *s);
 
 #endif

@@ -37,13 +37,10 @@ static struct kith_member *add_and_send(struct kith_node *node, enum kith_status
 	return m;
 }
 
-static void count(void *calls, const struct kith_broadcast *e, const struct kith_member *m,
-		  bool is_prune)
+static void count(void *calls, const struct kith_broadcast *e, const struct kith_member *m)
 {
 	assert_int_equal(e->index, event_index);
-	assert_string_equal(m->name, "ci");
-	assert_false(is_prune);
-	++*(int *)calls;
+	++((int *)calls)[m != NULL];
 }
 
 /* The fake node's only authority has the id 0, so any other issuer is a ticket. */
@@ -71,17 +68,20 @@ static void an_event_waits_for_the_failure_of_its_member(void **state)
 	struct kith_node *node = fake_node_new(8);
 	struct kith_forget_cursor cursor = {0};
 	struct kith_member *m;
-	int calls = 0;
+	int calls[2] = {0}; /* without and with the member */
 
 	(void)state;
 	(void)fake_node_add(node, "self", KITH_STATUS_ALIVE, 0);
 	m = add_and_send(node, KITH_STATUS_ALIVE);
-	assert_false(kith_forget_apply(&cursor, node, 0, count, &calls));
+	assert_false(kith_forget_apply(&cursor, node, 0, count, calls));
 	m->status = KITH_STATUS_FAILED;
 	cursor.has_new_failure = true;
-	assert_true(kith_forget_apply(&cursor, node, 0, count, &calls));
+	assert_true(kith_forget_apply(&cursor, node, 0, count, calls));
 	assert_int_equal(node->count, 1);
-	assert_int_equal(calls, 1);
+	event_index++; /* a prune of that member must still reach the front end */
+	assert_false(kith_forget_apply(&cursor, node, 0, count, calls));
+	assert_int_equal(calls[0], 2);
+	assert_int_equal(calls[1], 1);
 	fake_node_free(node);
 }
 

@@ -246,10 +246,9 @@ void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kit
 		kith_stream_event(&s->serf, e);
 }
 
-void kith_rpc_forgetting(struct kith_rpc *s, const struct kith_broadcast *e, const struct kith_member *m,
-			 bool is_prune)
+void kith_rpc_forgetting(struct kith_rpc *s, const struct kith_broadcast *e, const struct kith_member *m)
 {
-	kith_forced_forgetting(&s->serf, e, m, is_prune);
+	kith_forced_event_in(&s->serf, e, m);
 }
 
 void kith_rpc_log(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_level level,
@@ -275,12 +274,9 @@ bool kith_rpc_wants_debug(const struct kith_rpc *s)
 
 void kith_rpc_tick(struct kith_rpc *s, struct kith_rpc_time t)
 {
-	struct kith_broadcast e;
-
 	s->app->t = t;
 	kith_stream_tick(&s->serf);
-	while (kith_user_events_next(&s->broadcasts, &e))
-		kith_forced_event_in(&s->serf, &e);
+	kith_user_events_tick(&s->broadcasts);
 	kith_follow_tick(&s->broadcasts);
 	kith_respond_tick(&s->broadcasts);
 	kith_queries_tick(&s->broadcasts);

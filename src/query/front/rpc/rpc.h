@@ -88,10 +88,9 @@ bool kith_rpc_is_idle(const struct kith_rpc *s);
 
 /* An event of the node, each one and in order. */
 void kith_rpc_event(struct kith_rpc *s, struct kith_rpc_time t, const struct kith_event *e);
-/* The node is about to forget m because of the event e. Unless is_prune, Serf's clients see m as left. */
+/* An event that makes hosts forget a member. The node is about to forget m, unless that is NULL. */
 struct kith_broadcast;
-void kith_rpc_forgetting(struct kith_rpc *s, const struct kith_broadcast *e, const struct kith_member *m,
-			 bool is_prune);
+void kith_rpc_forgetting(struct kith_rpc *s, const struct kith_broadcast *e, const struct kith_member *m);
 /* A line of the daemon's log, without time, level and newline. Empty lines are ignored. */
 void kith_rpc_log(struct kith_rpc *s, struct kith_rpc_time t, enum kith_rpc_level level,
 		  const char *text);

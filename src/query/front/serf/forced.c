@@ -81,7 +81,8 @@ void kith_serf_force_leave(struct kith_request *r)
 	kith_forget(r, name, answer_forgotten);
 }
 
-void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
+void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e,
+			  const struct kith_member *gone)
 {
 	struct kith_forget_event f;
 	struct kith_member m;
@@ -98,13 +99,10 @@ void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e)
 	    !kith_forget_event_allowed(s->app->host.node, e->certificate->issuer, &m))
 		kith_sending_log(s->app, KITH_RPC_WARN,
 				 "a ticket's host cannot remove an admitted member: ignoring", e);
-}
-
-void kith_forced_forgetting(struct kith_serf *s, const struct kith_broadcast *e,
-			    const struct kith_member *m, bool is_prune)
-{
-	if (!is_prune)
-		list_as_left(s, m);
+	if (gone == NULL)
+		return;
+	if (!f.is_prune)
+		list_as_left(s, gone);
 	kith_sending_log(s->app, KITH_RPC_INFO, "applying", e);
 }
 

@@ -57,11 +57,8 @@ void kith_serf_monitor(struct kith_request *r);
 void kith_monitor_log(struct kith_serf *s, enum kith_rpc_level level, int64_t unix_ms, const char *text);
 
 void kith_serf_force_leave(struct kith_request *r); /* forced.c */
-/* Prunes the list by the force-leave of another host; ignores any other event. */
-void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e);
 /* See kith_rpc_forgetting(). */
-void kith_forced_forgetting(struct kith_serf *s, const struct kith_broadcast *e,
-			    const struct kith_member *m, bool is_prune);
+void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e, const struct kith_member *gone);
 /* Returns whether a member event is the result of a force-leave, which streams already have. */
 bool kith_forced_hides(struct kith_serf *s, const struct kith_event *e);
 
