@@ -313,6 +313,9 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 	/* After an older release, which may have stored no session, clients get the node's full default. */
 	if (d->offering.file.marked_epoch == d->offering.file.epoch)
 		kith_node_service_grace(d->host.node, kith_clock_now(), grace_us);
+	/* A new host needs no inventory, because its first record can carry this flag. */
+	if (result == KITH_FILE_ABSENT && !exists(d, KITH_STATE_KEPT))
+		kith_node_service_retract_all(d->host.node, kith_clock_now());
 	return 0;
 }
 

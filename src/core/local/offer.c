@@ -207,8 +207,10 @@ static void begin_epoch(struct kith_node *n)
 
 	n->offers->epoch = n->own->epoch;
 	n->offers->seq = n->offers->deletions = 0;
-	/* A host that has lost its epoch moves to a higher one as soon as it learns of the old one. */
-	n->offers->owed_pages = n->own->epoch > 1 ? KITH_INVENTORY_EIGHTHS : 0;
+	/* Epoch 1 has no earlier services, and a member record that retracts them all needs no list. */
+	n->offers->owed_pages = n->own->epoch > 1 && (n->own->body.flags & KITH_MEMBER_RETRACTS) == 0
+					? KITH_INVENTORY_EIGHTHS
+					: 0;
 	for (i = 0; i < n->offers->count; i++) {
 		n->offers->table[i].is_said = false;
 		become_due(n, &n->offers->table[i]);
