@@ -259,6 +259,18 @@ static void a_likely_first_host_is_a_newcomer_if_a_seed_refuses_it(void **state)
 	}
 }
 
+static void a_program_may_keep_the_verdict_to_itself(void **state)
+{
+	struct cluster *c = new_cluster(1, 1, KITH_READY_FIRST);
+
+	(void)state;
+	start(c, 0);
+	kith_node_set_ready(cluster_node(c, 0), KITH_READY_WAITING);
+	stays_unready(c, 0, 30 * S, "");
+	assert_non_null(kith_node_readiness(cluster_node(c, 0), KITH_READY_FIRST));
+	cluster_free(&c);
+}
+
 static void an_expelled_first_host_is_never_ready_alone(void **state)
 {
 	struct cluster *c = new_cluster(2, 1, KITH_READY_FIRST | KITH_READY_EXPELLED);
@@ -370,6 +382,8 @@ static void a_step_of_all_clocks_takes_no_readiness(void **state)
 	for (uint32_t i = 0; i < 4; i++)
 		cluster_wall_skew(c, i, 60 * HOUR_S * 1000, true);
 	assert_int_equal(cluster_leave(c, 3), 0);
+	cluster_wait_status(c, 1, 3, KITH_STATUS_LEFT, S);
+	assert_int_equal(cluster_forget(c, 1, 3), 0);
 	stays_ready(c, 1, 200 * S);
 	cluster_free(&c);
 }
@@ -436,6 +450,7 @@ int main(void)
 		cmocka_unit_test(a_remembered_member_is_asked_before_a_cold_start),
 		cmocka_unit_test(a_ready_member_rules_out_a_cold_start_for_five_minutes),
 		cmocka_unit_test(a_likely_first_host_is_a_newcomer_if_a_seed_refuses_it),
+		cmocka_unit_test(a_program_may_keep_the_verdict_to_itself),
 		cmocka_unit_test(an_expelled_first_host_is_never_ready_alone),
 		cmocka_unit_test(an_expired_host_is_unready_until_it_has_synchronised_again),
 		cmocka_unit_test(renewed_seeds_need_only_each_other),

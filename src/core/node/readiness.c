@@ -143,12 +143,9 @@ static const char *find_cause(struct kith_node *n)
 
 /* --- ceasing to be ready --------------------------------------------------------------------- */
 
-/* A leave or a revocation is no loss, so it leaves this count as it is. */
 static uint32_t members_in_good_standing(const struct kith_node *n)
 {
-	const uint32_t *by = n->peers->by_status;
-
-	return by[KITH_STATUS_ALIVE] + by[KITH_STATUS_RESTARTING] + by[KITH_STATUS_LEFT];
+	return n->peers->by_status[KITH_STATUS_ALIVE] + n->peers->by_status[KITH_STATUS_RESTARTING];
 }
 
 /* A skew alone does not count, because the others may be wrong. Nor do small steps: they add up in
@@ -163,8 +160,13 @@ void kith_readiness_on_step(struct kith_node *n, int64_t step_s)
 static const char *find_obstacle(struct kith_node *n)
 {
 	struct kith_readiness *r = n->readiness;
+	const uint32_t left = n->peers->by_status[KITH_STATUS_LEFT];
 	const int64_t drop_s = (int64_t)n->own->certificate->c.not_after + KITH_RECORD_SLACK_S;
 
+	/* A leave or a revocation is no loss. */
+	for (; r->members_left < left && r->members_before_step > 0; r->members_left++)
+		r->members_before_step--;
+	r->members_left = left;
 	if (!kith_clocks_drop_records(n))
 		r->members_before_step = 0;
 	if (members_in_good_standing(n) < r->members_before_step)

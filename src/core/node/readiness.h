@@ -38,6 +38,7 @@ struct kith_readiness {
 	const char *cause; /* static; why the node is not ready, or NULL */
 	bool had_peers;	   /* its view is outdated: from an old snapshot, an expiry or a step */
 	uint32_t members_before_step; /* 0 while no step of the clock counts */
+	uint32_t members_left;	      /* at the last verdict */
 	kith_us began_at, synced_at;  /* of the wait; its first sync; or KITH_NEVER */
 	struct kith_timer timer;
 };
