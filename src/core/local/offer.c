@@ -157,7 +157,8 @@ static bool sign_inventory(struct kith_node *n)
 	/* Digests omit pages, so only the member record can make a sync notice an empty set. */
 	if (os->owed_pages != 0 && os->count == os->withdrawn) {
 		os->owed_pages = 0;
-		kith_own_offers_retract_all(n);
+		n->own->body.flags |= KITH_MEMBER_RETRACTS;
+		kith_timer_set_earlier(n, &n->own->timer, n->now + KITH_MS); /* the caller may be signing */
 	}
 	pages = os->owed_pages | kith_inventory_outdated(kith_catalogue_of(n, n->own->peer));
 	if (pages != 0 && write_page(os, 0, body) > 0)
@@ -264,14 +265,6 @@ void kith_own_offers_sign(struct kith_node *n)
 void kith_own_offers_flush(struct kith_node *n)
 {
 	sign_due(n, true);
-}
-
-void kith_own_offers_retract_all(struct kith_node *n)
-{
-	if ((n->own->body.flags & KITH_MEMBER_RETRACTS) != 0)
-		return;
-	n->own->body.flags |= KITH_MEMBER_RETRACTS;
-	kith_own_sign(n, KITH_OWN_TAGS);
 }
 
 bool kith_own_offers_are_spreading(const struct kith_node *n)

@@ -70,8 +70,6 @@ KITH_MUST_USE int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)
 void kith_own_offers_sign(struct kith_node *n);
 /* Signs all bad news that still waits, whatever the rate. Call it before the node announces a restart. */
 void kith_own_offers_flush(struct kith_node *n);
-/* Sets KITH_MEMBER_RETRACTS in the member record; see kith_node_service_retract_all(). */
-void kith_own_offers_retract_all(struct kith_node *n);
 /* Returns whether the local node's bad news is still in the gossip queue. */
 bool kith_own_offers_are_spreading(const struct kith_node *n);
 /* Returns how many records wait for their rate: all, or with a key those of that service. */

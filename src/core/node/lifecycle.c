@@ -62,7 +62,10 @@ void kith_lifecycle_persisted(struct kith_node *n, uint64_t token)
 void kith_node_service_retract_all(struct kith_node *n, kith_us now)
 {
 	kith_core_enter(n, now);
-	kith_own_offers_retract_all(n);
+	if ((n->own->body.flags & KITH_MEMBER_RETRACTS) != 0)
+		return;
+	n->own->body.flags |= KITH_MEMBER_RETRACTS;
+	kith_own_sign(n, KITH_OWN_TAGS);
 }
 
 void kith_node_service_grace(struct kith_node *n, kith_us now, kith_us grace_us)
