@@ -337,8 +337,7 @@ KITH_API KITH_MUST_USE int kith_node_restart(struct kith_node *n, kith_us now, u
 /* The same, and reports that the whole host shuts down: see kith_member.shutdown. */
 KITH_API KITH_MUST_USE int kith_node_shutdown(struct kith_node *n, kith_us now, uint16_t back_s);
 /* New tags, as in kith_config.tags. KITH_EINVAL, KITH_ETOOBIG, KITH_ESTATE. */
-KITH_API KITH_MUST_USE int kith_node_tags(struct kith_node *n, kith_us now,
-					  struct kith_bytes tags);
+KITH_API KITH_MUST_USE int kith_node_tags(struct kith_node *n, kith_us now, struct kith_bytes tags);
 
 /* Forgets a failed or left member at once, as reap_after would: KITH_EVENT_REAPED follows. It is
  * told to nobody; others list the member until they forget it. If it lives after all, its next

@@ -130,7 +130,7 @@ KITH_API void kith_node_set_ready(struct kith_node *n, enum kith_ready ready);
 /* What only the host knows about its readiness. */
 enum kith_ready_input {
 	KITH_READY_FIRST = 1 << 0,           /* this host created the cluster */
-	KITH_READY_LIKELY_FIRST = 1 << 1,    /* the same, unless a seed refuses it and none leads back to it */
+	KITH_READY_LIKELY_FIRST = 1 << 1,    /* the same, unless a seed refuses it and none is itself */
 	KITH_READY_EXPELLED = 1 << 2,        /* its previous process stopped because it was revoked */
 	KITH_READY_UNRESOLVED_SEED = 1 << 3, /* a seed name has never had an address */
 	KITH_READY_UNSIGNED = 1 << 4         /* it cannot store an epoch, but answers all the same */

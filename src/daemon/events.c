@@ -189,12 +189,10 @@ bool kith_events_is_own(const struct kith_host *h, const struct kith_event *e)
 	return memcmp(self.mid.b, e->mid.b, sizeof self.mid.b) == 0;
 }
 
-void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
+static void log_event(const struct kith_daemon *d, const struct kith_event *e)
 {
 	const struct kith_host *h = &d->host;
 
-	if (kith_absence_is_old_news(&d->app, e))
-		return;
 	switch (e->kind) {
 	case KITH_EVENT_JOINED:
 		log_member(d, KITH_LOG_ID_MEMBER_JOINED, e);
@@ -262,4 +260,10 @@ void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
 	case KITH_EVENT_COUNT:
 		break;
 	}
+}
+
+void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
+{
+	if (!kith_absence_is_old_news(&d->app, e))
+		log_event(d, e);
 }

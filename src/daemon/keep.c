@@ -110,10 +110,11 @@ bool kith_keep_start(struct kith_daemon *d)
 {
 	static const struct kith_runtime_hooks hooks = {on_saved,	    on_renewed,	  on_rotated,
 							kith_tick_on_clock, on_readiness, on_forgetting};
+	const char *join_path = kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE);
 
 	d->runtime = (struct kith_runtime){.node = d->host.node, .state = &d->state, .seeder = d->seeder,
 					   .netwatch = d->host.netwatch, .hooks = &hooks, .ctx = d};
-	if (!kith_runtime_start(&d->runtime, &d->id, kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE)))
+	if (!kith_runtime_start(&d->runtime, &d->id, join_path))
 		return false;
 	watch(d, &d->saver_done, kith_saver_fd(d->runtime.saver));
 	watch(d, &d->clock_set, d->runtime.clock_fd);

@@ -48,7 +48,8 @@ static uint64_t keep(void *ctx, enum kith_rpc_keep what)
 {
 	struct kith_daemon *d = ctx;
 
-	return what == KITH_RPC_KEEP_SERVICES ? kith_offering_keep(d) : kith_snapshot_save(&d->runtime.snapshot);
+	return what == KITH_RPC_KEEP_SERVICES ? kith_offering_keep(d)
+					      : kith_snapshot_save(&d->runtime.snapshot);
 }
 
 static int dns(void *ctx, struct kith_bytes name, struct kith_bytes type, struct kith_writer *w,

@@ -365,8 +365,8 @@ static int refuse_member(struct kith_node *n, const struct head *h, uint32_t exp
 }
 
 /* Returns whether the entry is too old to load, or its record's date does not fit the clock. */
-static bool is_untimely(const struct kith_node *n, const struct head *h, const struct kith_member_body *body,
-			uint32_t expires)
+static bool is_untimely(const struct kith_node *n, const struct head *h,
+			const struct kith_member_body *body, uint32_t expires)
 {
 	return is_history(n, h, body) || is_past(n, expires) ||
 	       expires >= now_s(n) + KITH_RECORD_FUTURE_S + KITH_RECORD_SLACK_S;
@@ -381,7 +381,8 @@ static int skip_member(struct kith_node *n, const struct head *h, const struct k
 							  .has_stopped = body->state != KITH_MEMBER_ALIVE,
 							  .since = monotonic(n, h->written)});
 	/* The member may still run, and then the view lacks it. */
-	if (h->status != KITH_STATUS_FAILED && h->status != KITH_STATUS_LEFT && is_untimely(n, h, body, expires))
+	if (h->status != KITH_STATUS_FAILED && h->status != KITH_STATUS_LEFT &&
+	    is_untimely(n, h, body, expires))
 		n->partners->is_informed = false;
 	return refuse_member(n, h, expires, KITH_EEXPIRED);
 }

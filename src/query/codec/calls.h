@@ -144,7 +144,7 @@
  *		"health_since"|null,"note","maintenance":bool (drained),"usable":bool,
  *		"grade","reason" (query/services/grade.h),"rtt_us" (estimated, to its member)|null}
  *		An instance from the last knowledge (query/services/alone.h) adds "stale":true.
- *		Only where they apply: "steady":false (it is in only because others are silent, and gets no keys),
+ *		Only where they apply: "steady":false (it is in the answer, but gets no keys),
  *		"external":{"checkers" (live ones),"healthy"},
  *		"breaker":{"state":"open"|"held"|"trial","reason","since","left_ms"}
  *	With "checkers":true it lists only external services, once for each checker.

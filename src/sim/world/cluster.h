@@ -108,6 +108,7 @@ struct cluster_node {
 	uint32_t disk_epoch;         /* what survives a crash */
 	struct cluster_kept *kept;   /* owned; entries in their order */
 	size_t kept_count, kept_room;
+	kith_us kept_at;             /* when the last were written */
 	struct rotation_file *rotation; /* owned; its stored cluster keys, or NULL (sim/world/stored.h) */
 	uint32_t rotation_revision, stored_sender;
 	kith_us rotation_due;        /* of the write in progress */

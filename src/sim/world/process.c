@@ -432,8 +432,7 @@ void process_tick(struct cluster_node *n)
 		watch_own(n);
 	}
 	kith_node_tick(n->node, cluster_clock(c, n->index));
-	if (c->opts.readiness)
-		n->unready = kith_node_readiness(n->node, n->ready_inputs);
+	n->unready = c->opts.readiness ? kith_node_readiness(n->node, n->ready_inputs) : NULL;
 	check_node(n);
 	while (kith_node_next(n->node, &out))
 		do_output(n, &out);

@@ -3,7 +3,6 @@
 
 #include "core/node/node.h"
 #include "sim/world/report.h"
-#include "sim/world/watch.h"
 
 #include <assert.h>
 #include <kith/rotation.h>
@@ -21,7 +20,7 @@ void cluster_keep(struct cluster *c, uint32_t i)
 	struct cluster_node *n = &c->nodes[i];
 	struct kith_bytes entry;
 
-	watch_keep(n);
+	n->kept_at = c->world.now;
 	while (kith_node_keep(n->node, &entry)) {
 		if (n->kept_count == n->kept_room) {
 			n->kept_room = n->kept_room ? 2 * n->kept_room : 16;

@@ -4,7 +4,6 @@
 #include "base/time.h"
 #include "sim/common/hash.h"
 #include "sim/world/answers.h"
-#include "sim/world/conditions.h"
 #include "sim/world/reach.h"
 
 #include <assert.h>
@@ -66,6 +65,9 @@ static void follow_host(struct truth *t, uint32_t i)
 	if (h->starts != n->starts)
 		h->valid_since = h->ready_since = KITH_NEVER;
 	h->starts = n->starts;
+	if (h->kept_at != n->kept_at)
+		h->kept_until = h->knows_until;
+	h->kept_at = n->kept_at;
 	follow(t, &h->valid_since, reach_is_sound(t->c, i));
 	follow(t, &h->ready_since, h->valid_since != KITH_NEVER && n->unready == NULL);
 	state = 4 * state + 2 * (uint64_t)(n->node == NULL) + (h->ready_since != KITH_NEVER);
@@ -79,10 +81,8 @@ static void follow_host(struct truth *t, uint32_t i)
 		t->others_ran_at = t->c->world.now;
 }
 
-static void follow_all(struct truth *t)
+static void follow_all(struct truth *t, kith_us long_us)
 {
-	const kith_us long_us = conditions_network_recovery_us(t->c);
-
 	follow(t, &t->sound_since, long_us != KITH_NEVER);
 	t->long_us = long_us != KITH_NEVER ? long_us : t->long_us;
 	for (uint32_t i = 0; i < t->c->count; i++)
@@ -142,12 +142,12 @@ static void excuse_cold_start(struct truth *t)
 			t->hosts[0].knows_until = 0;
 }
 
-void truth_begin(struct truth *t, uint32_t host)
+void truth_begin(struct truth *t, uint32_t host, kith_us long_us)
 {
 	const struct cluster_node *n = &t->c->nodes[host];
 	struct host *h = &t->hosts[host];
 
-	follow_all(t);
+	follow_all(t, long_us);
 	h->running_since = t->c->world.now;
 	h->knows_until = known_by_now(t, host);
 	excuse_cold_start(t);
@@ -157,12 +157,6 @@ void truth_begin(struct truth *t, uint32_t host)
 		h->knows_until = kith_us_min(h->knows_until, h->kept_until);
 	else if (n->kept_count == 0 && (n->ready_inputs & KITH_READY_FIRST) != 0)
 		h->knows_until = 0;
-}
-
-void truth_keep(struct truth *t, uint32_t host)
-{
-	t->hosts[host].kept_at = t->c->world.now;
-	t->hosts[host].kept_until = t->hosts[host].knows_until;
 }
 
 /* --- the invariants -------------------------------------------------------------------------- */
@@ -252,15 +246,15 @@ static void check(const struct truth *t, uint32_t host)
 		check_answers(t, host);
 }
 
-void truth_check_host(struct truth *t, uint32_t host)
+void truth_check_host(struct truth *t, uint32_t host, kith_us long_us)
 {
-	follow_all(t);
+	follow_all(t, long_us);
 	check(t, host);
 }
 
-void truth_check(struct truth *t)
+void truth_check(struct truth *t, kith_us long_us)
 {
-	follow_all(t);
+	follow_all(t, long_us);
 	for (uint32_t host = 0; host < t->c->count; host++) {
 		struct host *h = &t->hosts[host];
 

@@ -86,13 +86,7 @@ void watch_begin(struct cluster_node *n)
 	for (uint32_t owner = 0; owner < n->cluster->count; owner++)
 		deletions_forget(w->deletions, n->index, owner);
 	if (w->truth != NULL)
-		truth_begin(w->truth, n->index);
-}
-
-void watch_keep(struct cluster_node *n)
-{
-	if (n->cluster->watch != NULL && n->cluster->watch->truth != NULL)
-		truth_keep(n->cluster->watch->truth, n->index);
+		truth_begin(w->truth, n->index, conditions_network_recovery_us(n->cluster));
 }
 
 void watch_end(struct cluster_node *n)
@@ -312,13 +306,13 @@ void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed)
 		walk(n, &s, v, h->walks++ % WATCH_FULL_EVERY == 0);
 	checker_bounds(w->checker, n->index, &s, v, heap_bytes(n));
 	if (w->truth != NULL && n->unready == NULL && !h->is_ready)
-		truth_check_host(w->truth, n->index);
+		truth_check_host(w->truth, n->index, conditions_network_recovery_us(n->cluster));
 	h->is_ready = n->unready == NULL;
 	if (c->world.now >= w->reach_due) {
 		w->reach_due = c->world.now + KITH_SECOND;
 		reach_check(c, w->checker);
 		if (w->truth != NULL)
-			truth_check(w->truth);
+			truth_check(w->truth, conditions_network_recovery_us(n->cluster));
 		if (c->opts.stability)
 			check_stability(c);
 	}

@@ -36,11 +36,10 @@ void watch_user_event(struct cluster_node *n, const struct kith_broadcast *e);
 /* See deliveries_caught_up(). */
 bool watch_caught_up(struct cluster *c, uint32_t host, uint32_t peer, uint32_t origin, kith_us calm_us);
 
-/* For sim/world/process.c and stored.c only. */
+/* For sim/world/process.c only. */
 void watch_begin(struct cluster_node *n);
 void watch_end(struct cluster_node *n);
 void watch_durable(struct cluster_node *n);
-void watch_keep(struct cluster_node *n);
 void watch_own(struct cluster_node *n);
 void watch_event(struct cluster_node *n, const struct kith_event *e);
 /* `v` was read at the end of the step; `changed`: it differs from that of the step before. */

@@ -58,7 +58,8 @@ void kith_monitor_log(struct kith_serf *s, enum kith_rpc_level level, int64_t un
 
 void kith_serf_force_leave(struct kith_request *r); /* forced.c */
 /* See kith_rpc_forgetting(). */
-void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e, const struct kith_member *gone);
+void kith_forced_event_in(struct kith_serf *s, const struct kith_broadcast *e,
+			  const struct kith_member *gone);
 /* Returns whether a member event is the result of a force-leave, which streams already have. */
 bool kith_forced_hides(struct kith_serf *s, const struct kith_event *e);
 

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+static const kith_us long_us = 60 * KITH_SECOND;
 static struct cluster *c;
 static struct truth *truth;
 static char finding[256];
@@ -27,7 +28,7 @@ static void start(uint32_t host)
 {
 	c->nodes[host].seed_hosts = 1;
 	cluster_start(c, host);
-	truth_begin(truth, host);
+	truth_begin(truth, host, long_us);
 	cluster_set_seeds(c, host);
 }
 
@@ -35,7 +36,7 @@ static void run(int seconds)
 {
 	for (int i = 0; i < seconds; i++) {
 		cluster_run(c, KITH_SECOND);
-		truth_check(truth);
+		truth_check(truth, long_us);
 	}
 }
 
@@ -69,10 +70,10 @@ static void a_newcomer_may_not_be_ready_at_once(void **state)
 {
 	(void)state;
 	start(1);
-	truth_check_host(truth, 1);
+	truth_check_host(truth, 1, long_us);
 	assert_string_equal(finding, "");
 	c->nodes[1].unready = NULL;
-	truth_check_host(truth, 1);
+	truth_check_host(truth, 1, long_us);
 	assert_non_null(strstr(finding, "ready-answers-are-true: it is ready and denies web"));
 }
 
@@ -92,7 +93,7 @@ static void a_host_may_wait_for_ninety_seconds(void **state)
 {
 	(void)state;
 	start(1);
-	c->opts.readiness = false; /* its verdict now stays */
+	kith_node_set_ready(cluster_node(c, 1), KITH_READY_NO);
 	run(90);
 	assert_string_equal(finding, "");
 	run(3);

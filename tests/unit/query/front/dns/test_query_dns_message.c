@@ -34,7 +34,7 @@ static void not_even_no_is_said_before_the_host_is_ready(void **state)
 	const struct dns_query q = dns_query_edns("web.service.consul", DNS_A, 1232, 0);
 
 	(void)state;
-	strcpy(w.directory.unready, "not ready");
+	memcpy(w.directory.unready, "not ready", sizeof("not ready"));
 	assert_string_equal(dns_world_told(&w, "web.service.consul", DNS_A), "SERVFAIL:");
 	assert_string_equal(dns_world_told(&w, "example.com", DNS_A), "REFUSED:");
 	assert_string_equal(dns_told(&q, dns_world_ask(&w, KITH_DNS_UDP, &q)), "SERVFAIL: / edns");
