@@ -131,6 +131,7 @@ struct cluster_node {
 		uint16_t port, words;
 	} *offers; /* owned; what the host offers (sim/world/offers.h) */
 	uint32_t offer_count;
+	kith_us offered_at; /* their last change */
 	struct answers *answers; /* owned; NULL until they are read (sim/world/answers.h) */
 	struct insider *insider; /* owned; it was one once (sim/world/insider.h) */
 	uint32_t insider_ways;   /* 0: it is honest */

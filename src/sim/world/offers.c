@@ -59,6 +59,7 @@ int cluster_offer(struct cluster *c, uint32_t i, const char *name, uint16_t port
 	struct cluster_offer *o;
 	int err;
 
+	n->offered_at = c->world.now;
 	if (port != 0) {
 		err = put(c, i, note(c, n, name, port, words));
 	} else {

@@ -2,7 +2,6 @@
 #include "sim/world/truth.h"
 
 #include "base/time.h"
-#include "sim/common/hash.h"
 #include "sim/world/answers.h"
 #include "sim/world/reach.h"
 
@@ -17,8 +16,8 @@ static const kith_us snapshot_life_us = 3600 * KITH_SECOND, seed_wait_us = 30 * 
 
 struct host {
 	uint32_t starts;
-	uint64_t state;	     /* a hash of its offers, and of whether it is established or gone */
-	kith_us changed_at;  /* of that */
+	uint64_t state;	     /* its process, and whether that is established or gone */
+	kith_us changed_at;  /* that, or its offers */
 	kith_us valid_since; /* KITH_NEVER: it is not valid */
 	kith_us ready_since; /* and valid; KITH_NEVER: it is not */
 	kith_us running_since;
@@ -71,11 +70,9 @@ static void follow_host(struct truth *t, uint32_t i)
 	follow(t, &h->valid_since, reach_is_sound(t->c, i));
 	follow(t, &h->ready_since, h->valid_since != KITH_NEVER && n->unready == NULL);
 	state = 4 * state + 2 * (uint64_t)(n->node == NULL) + (h->ready_since != KITH_NEVER);
-	for (uint32_t k = 0; k < n->offer_count; k++)
-		state = 31 * state + n->offers[k].port +
-			sim_hash(n->offers[k].name, strlen(n->offers[k].name));
 	if (state != h->state)
 		h->changed_at = t->c->world.now;
+	h->changed_at = kith_us_max(h->changed_at, n->offered_at);
 	h->state = state;
 	if (i != 0 && n->node != NULL)
 		t->others_ran_at = t->c->world.now;

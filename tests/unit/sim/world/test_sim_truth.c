@@ -83,7 +83,8 @@ static void a_deleted_instance_may_stay_for_a_minute(void **state)
 	start(1);
 	run(70);
 	c->nodes[0].offer_count = 0; /* its node does not learn of that */
-	run(60);
+	c->nodes[0].offered_at = cluster_now(c);
+	run(59);
 	assert_string_equal(finding, "");
 	run(3);
 	assert_non_null(strstr(finding, "ready-answers-are-true: it is ready and keeps web"));
