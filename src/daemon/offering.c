@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
-/* A session that was not stored must register again, and `kith run` tries that at least every 5 s. */
-static const kith_us grace_us = 6 * KITH_SECOND;
+/* A session that was not stored must register again, and `kith run` tries that every second. */
+static const kith_us grace_us = 2 * KITH_SECOND;
 
 static const char *own_name(const struct kith_node *node, struct kith_member *self)
 {

@@ -28,6 +28,7 @@ enum {
 	RESTART_MS = 3000,  /* a drain waits at least so long for a kithd that has gone */
 	QUIT_MS = 5000,     /* a program that still serves so long after SIGQUIT is not stopping */
 	RETRY_MS = 250,     /* when kithd is not there: so long, and twice as long each time */
+	ABSENT_MAX_MS = 1000, /* a kithd that returns waits two seconds for its clients */
 	RETRY_MAX_MS = 5000
 };
 
@@ -159,6 +160,8 @@ static void try_to_enroll(struct run *run)
 		return;
 	}
 	tell(run);
+	if (got == KITH_EXIT_UNREACHABLE && run->retry_ms > ABSENT_MAX_MS)
+		run->retry_ms = ABSENT_MAX_MS;
 	run->try_ms = kith_now_ms() + run->retry_ms;
 	run->retry_ms = 2 * run->retry_ms < RETRY_MAX_MS ? 2 * run->retry_ms : RETRY_MAX_MS;
 }
