@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/swarm/swarm.h"
 
+#include "base/time.h"
 #include "sim/world/checker.h"
 #include "sim/world/claims.h"
 #include "sim/world/conditions.h"
@@ -311,7 +312,8 @@ static void read_calm(const struct run *run, struct kith_stats stats[SWARM_HOSTS
 			kith_node_stats(run->swarm.cluster->nodes[i].node, &stats[i]);
 }
 
-static void stay_quiet(struct run *run)
+/* A host that started when the faults stopped signs its inventory 30 s later, which may cost a sync. */
+static void stay_quiet(struct run *run, kith_us faults_end)
 {
 	struct cluster *c = run->swarm.cluster;
 	struct kith_stats before[SWARM_HOSTS_MAX], after[SWARM_HOSTS_MAX];
@@ -319,6 +321,7 @@ static void stay_quiet(struct run *run)
 	bool is_signed = false; /* an answer that had been put off: its record may cost a sync */
 	uint32_t i;
 
+	cluster_run(c, kith_us_elapsed(start, faults_end + 30 * KITH_SECOND + SWARM_STEADY));
 	read_calm(run, before);
 	cluster_run(c, SWARM_QUIET);
 	read_calm(run, after);
@@ -473,7 +476,7 @@ void swarm_run(const struct swarm_plan *plan, bool tells, const struct look *loo
 	swarm_faults_stop(&run->swarm);
 	recover(run);
 	result->healed_us = heal(run);
-	stay_quiet(run);
+	stay_quiet(run, end);
 	catch_up(run);
 	watch_all(c);
 	result->ran_us = cluster_now(c) - WORLD_START;
