@@ -118,8 +118,7 @@ static const char *find_cause(struct kith_node *n)
 		return starting;
 	if (n->partners->is_informed)
 		return NULL;
-	/* With a wrong clock, a sync ends although records were refused. The wait then begins anew.
-	 */
+	/* With a wrong clock, a sync ends although records were refused. The wait begins anew. */
 	if (kith_clocks_drop_records(n) && synced != KITH_NEVER &&
 	    !has_passed(n, synced + KITH_READY_REFUSAL_US)) {
 		r->began_at = n->now;
@@ -195,8 +194,7 @@ static void judge(struct kith_node *n)
 	const char *obstacle = find_obstacle(n);
 
 	if (obstacle != NULL) {
-		/* Members that have expired by this clock go at once, or they would fail meanwhile.
-		 */
+		/* Members that this clock has expired go at once, or they would fail first. */
 		if (r->began_at != KITH_NEVER)
 			kith_timer_set_earlier(n, &n->peers->sweep, n->now);
 		r->cause = obstacle;

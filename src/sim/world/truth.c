@@ -86,7 +86,7 @@ static void follow_all(struct truth *t, kith_us long_us)
 		follow_host(t, i);
 }
 
-/* --- who is connected ------------------------------------------------------------------------ */
+/* --- connected hosts ------------------------------------------------------------------------- */
 
 static bool is_seed_of(const struct truth *t, uint32_t seed, uint32_t host)
 {
