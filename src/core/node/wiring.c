@@ -63,9 +63,8 @@ static enum kith_seed_result stream_failure(const struct kith_stream *s)
 static void synced(struct kith_node *n, const struct kith_stream *s, enum kith_seed_result result)
 {
 	/* A wrong clock makes the node refuse the older records, or all, from any seed. */
-	const bool has_wrong_clock =
-		result == KITH_SEED_EXPIRED ||
-		(s->sync->has_expired && kith_clocks_drop_records(n));
+	const bool has_wrong_clock = result == KITH_SEED_EXPIRED ||
+				     (s->sync->has_expired && kith_clocks_drop_records(n));
 
 	if (!has_wrong_clock && n->partners->ready != KITH_READY_NO) {
 		n->partners->is_informed |= kith_partner_is_ready(n, &s->peer, s->sync->peer_flags);

@@ -404,8 +404,7 @@ static void prepare_senders(struct kith_broadcaster *s, struct kith_follow *f)
 	const struct kith_directory *d = s->app->host.directory;
 	struct kith_bytes word;
 
-	if (*f->unprepared == '\0' && f->prepared_index != d->last.members &&
-	    kith_is_ready(d)) {
+	if (*f->unprepared == '\0' && f->prepared_index != d->last.members && kith_is_ready(d)) {
 		f->prepared_index = d->last.members;
 		f->unprepared = f->from;
 	}

@@ -22,7 +22,7 @@ void kith_app_event(struct kith_app *s, struct kith_rpc_time t, const struct kit
  * latest. */
 void kith_app_tick(struct kith_app *s, struct kith_rpc_time t);
 kith_us kith_app_deadline(const struct kith_app *s);
-/* Takes a changed result of kith_node_readiness(), before the tick. Becoming ready wakes all watchers. */
+/* Takes a changed result of kith_node_readiness(). Becoming ready wakes all watchers. */
 void kith_app_set_readiness(struct kith_app *s, struct kith_rpc_time t, const char *cause);
 /* Returns false while an answer waits for the disk. */
 bool kith_app_is_idle(const struct kith_app *s);

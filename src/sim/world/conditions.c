@@ -105,8 +105,9 @@ static bool is_responsive(const struct cluster *c, uint32_t i)
 	enum { MILLICORES = 2 };
 	const struct cluster_node *n = &c->nodes[i];
 
-	return n->insider == NULL && !n->is_locked_out && !n->disk_hangs && !c->net.hosts[i].stopped &&
-	       c->net.hosts[i].clogged_until <= c->world.now && cpu_millicores(n) >= MILLICORES;
+	return n->insider == NULL && !n->is_locked_out && !n->disk_hangs &&
+	       !c->net.hosts[i].stopped && c->net.hosts[i].clogged_until <= c->world.now &&
+	       cpu_millicores(n) >= MILLICORES;
 }
 
 kith_us conditions_network_recovery_us(const struct cluster *c)

@@ -10,7 +10,8 @@
 /* A host stops answering two minutes before the members drop it, an hour after the expiry. */
 static bool is_expired(const struct cluster_node *n)
 {
-	const int64_t now_s = (CLUSTER_UNIX_MS + (n->cluster->world.now - WORLD_START) / KITH_MS) / 1000;
+	const int64_t now_s =
+		(CLUSTER_UNIX_MS + (n->cluster->world.now - WORLD_START) / KITH_MS) / 1000;
 
 	return now_s >= (int64_t)n->not_after_s + 3600 - 120;
 }
