@@ -87,7 +87,6 @@ enum kith_exit kith_current_key_check(struct kith_cli *c, const struct kith_auth
 	bool is_outdated = false;
 	struct kith_reply r;
 
-	unreported.json = false;
 	kith_reply_init(&r);
 	if (kith_vouch_ask(&unreported, NULL, &r) == KITH_EXIT_YES &&
 	    kith_value_count(kith_reply_get(r.root, "cluster_keys")) > 0 &&

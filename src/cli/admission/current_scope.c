@@ -61,7 +61,6 @@ static enum kith_exit read_chains(struct kith_cli *c, const struct kith_authorit
 	x = malloc(sizeof(*x));
 	if (x == NULL)
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the authorities");
-	unreported.json = false;
 	kith_reply_init(&r);
 	if (kith_vouch_ask(&unreported, NULL, &r) == KITH_EXIT_YES &&
 	    kith_chain_read(&unreported, f, &none, &x->filed) == KITH_EXIT_YES &&

@@ -12,23 +12,6 @@
 
 enum { POLL_MS = 100, POLLS_PER_RESEND = 10, ID_PREFIX_MIN = 4 };
 
-/* The caller may recover from a refusal, so that must not print a JSON document. */
-static enum kith_exit call(struct kith_cli *c, const char *command, const char *key,
-			   const char *value, struct kith_reply *r)
-{
-	const bool is_json = c->json;
-	struct kith_ask q;
-	enum kith_exit got;
-
-	kith_reply_init(r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, key, value);
-	c->json = false;
-	got = kith_ask(&q, c, command, r);
-	c->json = is_json;
-	return got;
-}
-
 bool kith_delivery_is_partial(const struct kith_pages *members)
 {
 	return members->count > 0 && !kith_reply_bool(members->all[0].root, "ready", true);
@@ -117,7 +100,7 @@ enum kith_exit kith_delivery_read(struct kith_cli *c, struct kith_reply *r, cons
 enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct kith_listed *m)
 {
 	struct kith_reply r;
-	enum kith_exit got = call(c, "kith.member", "name", name, &r);
+	enum kith_exit got = kith_ask_plain(c, "kith.member", "name", name, &r);
 
 	if (got == KITH_EXIT_YES)
 		got = kith_delivery_read(c, &r, name, m);
@@ -171,7 +154,7 @@ enum kith_exit kith_delivery_send(struct kith_cli *c, const struct kith_delivery
 	enum kith_exit got;
 
 	kith_hex_write(d->member.bytes, d->member.len, hex);
-	got = call(c, "kith.renew", "certificate", hex, &r);
+	got = kith_ask_plain(c, "kith.renew", "certificate", hex, &r);
 	kith_reply_fini(&r);
 	if (got == KITH_EXIT_REFUSED &&
 	    kith_delivery_find(c, d->member.id, &now) == KITH_EXIT_YES &&

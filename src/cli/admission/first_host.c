@@ -45,7 +45,6 @@ static bool has_running_member(const struct kith_cli *c, const struct kith_args 
 	struct kith_mid own;
 	bool is_trusted;
 
-	other.json = false;
 	other.timeout_ms = ANSWER_MS;
 	if (kith_admit_authority_id(&other, authority, &own) != KITH_EXIT_YES)
 		return false;

@@ -50,12 +50,9 @@ static struct kith_delegation find_newest(const struct kith_impact *x, const str
 static enum kith_exit open_sources(struct kith_cli *c, const struct kith_authority_file *parent,
 				   struct kith_impact **x)
 {
-	const bool is_json = c->json;
 	enum kith_exit got;
 
-	c->json = false;
 	got = kith_impact_open(c, parent, NULL, x);
-	c->json = is_json;
 	if (got == KITH_EXIT_BUG)
 		return got;
 	memset(&c->failure, 0, sizeof(c->failure));

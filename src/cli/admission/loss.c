@@ -117,18 +117,12 @@ static enum kith_exit search_directory(struct search *s, const char *cluster, co
 
 static void search_history(struct search *s)
 {
-	struct kith_cli unreported = *s->c;
 	struct kith_value_walk walk;
 	struct kith_value entry;
 	struct kith_reply r;
 	struct kith_mid id;
-	struct kith_ask q;
 
-	unreported.json = false;
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", s->name);
-	(void)kith_ask(&q, &unreported, "kith.history", &r); /* the history may be off */
+	(void)kith_ask_try(s->c, "kith.history", "name", s->name, &r); /* the history may be off */
 	walk = kith_value_walk(kith_reply_get(r.root, "history"));
 	while (kith_value_next(&walk, &entry))
 		if (strcmp(kith_reply_text(&r, entry, "kind", ""), "member") == 0 &&

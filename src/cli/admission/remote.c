@@ -361,14 +361,8 @@ static enum kith_exit warn_of_namesakes(struct admission *x)
 	struct kith_value other;
 	char id[KITH_ID_TEXT + 8];
 	struct kith_reply r;
-	struct kith_ask q;
-	struct kith_cli unreported = *x->c;
 
-	unreported.json = false;
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", x->host.id);
-	(void)kith_ask(&q, &unreported, "kith.member", &r);
+	(void)kith_ask_try(x->c, "kith.member", "name", x->host.id, &r);
 	walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
 	while (kith_value_next(&walk, &other))
 		if (strcmp(kith_reply_text(&r, other, "state", ""), "alive") == 0)

@@ -355,15 +355,6 @@ static int is_installed(const struct dirent *entry)
 	       (suffix != NULL && strcmp(suffix, pool_suffix) == 0);
 }
 
-static void name_file(struct kith_failure *failure, const char *name)
-{
-	const size_t len = strlen(failure->message);
-
-	if (strstr(failure->message, name) == NULL)
-		snprintf(failure->message + len, sizeof(failure->message) - len, " (file %s)",
-			 name);
-}
-
 /* The failure of one file must not stop the others. The first decides the exit status. */
 static enum kith_exit use_directory(struct kith_cli *c, const struct kith_args *a,
 				    const char *directory, kith_renewer_f renew)
@@ -380,8 +371,9 @@ static enum kith_exit use_directory(struct kith_cli *c, const struct kith_args *
 		if (path_in(c, directory, count > 0 ? entries[i]->d_name : renewer_name, path) ==
 		    KITH_EXIT_YES)
 			(void)use_file(c, a, path, renew);
-		if (c->failure.exit != KITH_EXIT_YES && count > 0)
-			name_file(&c->failure, entries[i]->d_name);
+		if (c->failure.exit != KITH_EXIT_YES && count > 0 &&
+		    strstr(c->failure.message, entries[i]->d_name) == NULL)
+			(void)kith_cli_append(c, " (file %s)", entries[i]->d_name);
 		if (first.exit == KITH_EXIT_YES)
 			first = c->failure;
 		else if (c->failure.exit != KITH_EXIT_YES)

@@ -16,15 +16,6 @@ enum {
 static const char higher_hint[] = "repeat the command with the file of an authority above all its "
 				  "signers; see kith authority list";
 
-static enum kith_exit ask_status(struct kith_cli *c, struct kith_reply *status)
-{
-	struct kith_ask q;
-
-	kith_reply_init(status);
-	kith_ask_init(&q);
-	return kith_ask(&q, c, "kith.status", status);
-}
-
 /* --- storing --------------------------------------------------------------------------------- */
 
 static kith_us now_us(void)
@@ -38,14 +29,12 @@ static kith_us now_us(void)
 /* An older kithd answers without "kept". Its status shows a failed write. */
 static bool is_disk_failing(const struct kith_cli *c)
 {
-	struct kith_cli unreported = *c;
 	struct kith_value_walk walk;
 	struct kith_value problem;
 	struct kith_reply status;
 	bool is_failing = false;
 
-	unreported.json = false;
-	(void)ask_status(&unreported, &status); /* a kithd that revoked itself has stopped */
+	(void)kith_ask_try(c, "kith.status", NULL, NULL, &status); /* it may have revoked itself */
 	walk = kith_value_walk(kith_reply_get(status.root, "problems"));
 	while (kith_value_next(&walk, &problem))
 		is_failing |=
@@ -69,7 +58,6 @@ enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_author
 	const size_t len =
 		kith_revocation_write(&nobody, &r->what, (uint32_t)time(NULL), r->until_s, record);
 	enum kith_exit got = kith_vouch_sign_record(c, signer, record, len);
-	struct kith_ask q;
 	kith_us sent_us;
 
 	if (got == KITH_EXIT_YES)
@@ -77,10 +65,8 @@ enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_author
 	if (got != KITH_EXIT_YES)
 		return got;
 	kith_hex_write(record, len, hex);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "revocation", hex);
 	sent_us = now_us();
-	got = kith_ask(&q, c, "kith.revoke", reply);
+	got = kith_ask_plain(c, "kith.revoke", "revocation", hex, reply);
 	if (got != KITH_EXIT_YES || kith_reply_bool(reply->root, "kept", false) ||
 	    (now_us() - sent_us < OLD_DISK_WAIT_S * KITH_SECOND && !is_disk_failing(c)))
 		return got;
@@ -169,7 +155,6 @@ static enum kith_exit check_listed(struct kith_cli *c, const char *id, bool is_m
 	struct kith_cli asking = *c;
 	enum kith_exit got;
 
-	asking.json = false;
 	got = is_member ? find_member(&asking, id) : find_authority(&asking, id);
 	if (got == KITH_EXIT_NO || (got == KITH_EXIT_UNREACHABLE && may_stop))
 		return KITH_EXIT_YES;
@@ -206,7 +191,7 @@ enum kith_exit kith_spread_begin(struct kith_cli *c, const struct kith_impact *x
 {
 	const struct record record = {x, target};
 	struct kith_reply status;
-	const enum kith_exit got = ask_status(c, &status);
+	const enum kith_exit got = kith_ask_plain(c, "kith.status", NULL, NULL, &status);
 
 	*s = (struct kith_spread){
 		.may_stop = expels(&record, kith_reply_text(&status, status.root, "self.id", ""))};

@@ -46,15 +46,6 @@ static const char *id_of(const struct kith_idfile *f, char id[KITH_ID_TEXT])
 	return id;
 }
 
-static enum kith_exit call(struct kith_cli *c, const char *method, struct kith_reply *r)
-{
-	struct kith_ask q;
-
-	kith_reply_init(r);
-	kith_ask_init(&q);
-	return kith_ask(&q, c, method, r);
-}
-
 enum kith_exit kith_running_find(struct kith_cli *c, const char *dir, const struct kith_idfile *f)
 {
 	char id[KITH_ID_TEXT];
@@ -63,7 +54,7 @@ enum kith_exit kith_running_find(struct kith_cli *c, const char *dir, const stru
 
 	if (kith_receipt_holder(dir) == KITH_HOLDER_EMBEDDED)
 		return KITH_EXIT_YES;
-	got = call(c, "kith.status", &r);
+	got = kith_ask_plain(c, "kith.status", NULL, NULL, &r);
 	if (got == KITH_EXIT_YES &&
 	    strcmp(kith_reply_text(&r, r.root, "self.id", ""), id_of(f, id)) != 0)
 		got = KITH_EXIT_UNREACHABLE;
@@ -103,18 +94,14 @@ enum kith_exit kith_running_take_keys(struct kith_cli *c, const char *dir,
 
 	if (kith_receipt_holder(dir) == KITH_HOLDER_EMBEDDED)
 		return await_receipt(c, dir, f, KITH_RECEIPT_KEYS);
-	got = call(c, "kith.reload", &r);
+	got = kith_ask_plain(c, "kith.reload", NULL, NULL, &r);
 	kith_reply_fini(&r);
 	return got;
 }
 
 enum kith_exit kith_running_lags(struct kith_cli *c, const char *path)
 {
-	const size_t len = strlen(c->failure.message);
-
-	snprintf(c->failure.message + len, sizeof(c->failure.message) - len,
-		 "; %s is changed, but not yet in effect", path);
-	return c->failure.exit;
+	return kith_cli_append(c, "; %s is changed, but not yet in effect", path);
 }
 
 enum kith_exit kith_running_undo(struct kith_cli *c, const struct kith_credentials *stored)

@@ -36,14 +36,9 @@ static void note(struct poll *p, const char *source, const char *result)
  * An answered datagram, or else a sync, shows that the certificate is accepted. */
 static void ping(struct poll *p, const char *id, const char *name, unsigned weight)
 {
-	struct kith_cli unreported = *p->c; /* the member may be gone by now */
 	struct kith_reply r;
-	struct kith_ask q;
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", id);
-	(void)kith_ask(&q, &unreported, "kith.ping", &r);
+	(void)kith_ask_try(p->c, "kith.ping", "name", id, &r);
 	p->asked++;
 	if (is(&r, r.root, "ping.tcp.result", "closed")) {
 		p->rejecting += weight;
@@ -156,14 +151,11 @@ enum kith_exit kith_standing_read(struct kith_cli *c, enum kith_key_doubt doubt,
 	const bool doubts_key = doubt != KITH_KEY_UNDOUBTED;
 	struct poll p = {.c = c, .deadline_ms = deadline_ms, .doubts_key = doubts_key};
 	struct kith_reply r;
-	struct kith_ask q;
 	enum kith_exit got;
 	bool has_live, has_absent;
 
 	kith_text_init(&p.evidence, s->evidence, sizeof(s->evidence));
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.status", &r);
+	got = kith_ask_plain(c, "kith.status", NULL, NULL, &r);
 	s->is_ready = kith_reply_bool(r.root, "sync.ready", false);
 	p.has_synced = kith_reply_uint(r.root, "sync.synced_age_ms", UINT64_MAX) < RECENT_SYNC_MS;
 	has_live = kith_reply_uint(r.root, "members.alive", 0) > 1;

@@ -266,7 +266,6 @@ bool kith_vouch_is_retired(const struct kith_cli *c, const struct kith_mid *id)
 
 	kith_hex_write(id->b, sizeof(id->b), text);
 	kith_reply_init(&r);
-	unreported.json = false;
 	is_retired = kith_vouch_ask(&unreported, NULL, &r) == KITH_EXIT_YES &&
 		     kith_reply_bool(kith_vouch_find(&r, text), "retired", false);
 	kith_reply_fini(&r);
@@ -379,14 +378,10 @@ enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_li
 {
 	char hex[2 * KITH_VOUCHING_MAX + 1];
 	struct kith_reply r;
-	struct kith_ask q;
 	enum kith_exit got;
 
 	kith_hex_write(line->bytes, line->len, hex);
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "vouching", hex);
-	got = kith_ask(&q, c, "kith.vouch", &r);
+	got = kith_ask_plain(c, "kith.vouch", "vouching", hex, &r);
 	kith_reply_fini(&r);
 	return got;
 }
@@ -398,7 +393,6 @@ enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouc
 	const struct kith_failure *f = &asking.failure;
 	enum kith_exit got;
 
-	asking.json = false;
 	asking.is_change = true; /* a failure then has an outcome */
 	got = kith_vouch_tell(&asking, line);
 	*is_told = got == KITH_EXIT_YES;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/common/cli.h"
 
+#include "base/bytes.h"
 #include "cli/common/answer.h"
 #include "cli/common/text.h"
 
@@ -9,6 +10,10 @@
 #include <string.h>
 
 enum { SAY_MAX = 16384 };
+
+/* Verbs copy and clear failures freely, so a failure holds only the number of its document. */
+static struct kith_reply last_document;
+static unsigned document_count;
 
 static void record(struct kith_cli *c, enum kith_exit exit, const char *code, const char *hint,
 		   const char *message)
@@ -62,12 +67,47 @@ enum kith_exit kith_cli_fail_errno(struct kith_cli *c, int error, const char *hi
 	return exit;
 }
 
+void kith_cli_keep_document(struct kith_cli *c, const struct kith_reply *reply)
+{
+	size_t used;
+
+	if (!c->json || c->failure.exit != KITH_EXIT_YES)
+		return;
+	kith_reply_fini(&last_document);
+	(void)!kith_reply_feed(&last_document, reply->bytes, reply->len, &used);
+	c->failure.document = ++document_count;
+}
+
+enum kith_exit kith_cli_append(struct kith_cli *c, const char *format, ...)
+{
+	const size_t len = strlen(c->failure.message);
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(c->failure.message + len, sizeof(c->failure.message) - len, format, args);
+	va_end(args);
+	c->failure.document = 0;
+	return c->failure.exit;
+}
+
 static void report_json(struct kith_cli *c)
 {
+	const struct kith_value root =
+		c->failure.document == document_count ? last_document.root : (struct kith_value){0};
+	struct kith_value_walk walk = kith_value_walk(root);
 	struct kith_answer an;
+	struct kith_value value;
+	struct kith_bytes key;
 
 	kith_answer_init(&an, false);
-	kith_answer_failure(&an, &c->failure);
+	while (kith_value_pair(&walk, &key, &value)) {
+		if (kith_bytes_are(key, "v") || kith_bytes_are(key, "ok"))
+			continue;
+		kith_write_keyn(&an.w, (const char *)key.p, key.len);
+		kith_write_value(&an.w, value);
+	}
+	if (!kith_value_is(kith_reply_get(root, "error"), KITH_TREE_MAP))
+		kith_answer_failure(&an, &c->failure);
 	if (c->failure.outcome != NULL)
 		kith_write_key_text(&an.w, "outcome", c->failure.outcome);
 	(void)kith_answer_print(&an, c);

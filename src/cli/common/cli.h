@@ -32,7 +32,8 @@
 
 struct kith_failure {
 	enum kith_exit exit; /* KITH_EXIT_YES: nothing failed */
-	bool is_told;        /* kithd's own document with the error is on stdout already */
+	bool is_told;        /* a document with the error is on stdout already */
+	unsigned document;   /* the number of kithd's answer; see kith_cli_keep_document() */
 	bool is_stop;        /* kithd refused only because it was stopping */
 	char code[32];       /* word for programs: "daemon_down" */
 	const char *outcome; /* of a change: "done", "refused", "not_sent" or "unknown"; else NULL */
@@ -67,6 +68,11 @@ enum kith_exit kith_cli_fail(struct kith_cli *c, enum kith_exit exit, const char
  * refused; else bug), "what: reason" is the message. */
 enum kith_exit kith_cli_fail_errno(struct kith_cli *c, int error, const char *hint,
 				   const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Keeps kithd's answer for the failure that is recorded next, so that --json prints all its keys. */
+void kith_cli_keep_document(struct kith_cli *c, const struct kith_reply *reply);
+/* Appends to the message of the recorded failure, and returns its exit code. */
+enum kith_exit kith_cli_append(struct kith_cli *c, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 /* Prints the failure where it belongs. */
 void kith_cli_report(struct kith_cli *c);
 /* Words for a person, to stderr; nothing with --quiet or --json. */

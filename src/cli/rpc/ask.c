@@ -29,6 +29,26 @@ enum kith_exit kith_ask(struct kith_ask *q, struct kith_cli *c, const char *comm
 	return got;
 }
 
+enum kith_exit kith_ask_plain(struct kith_cli *c, const char *command, const char *key,
+			      const char *text, struct kith_reply *reply)
+{
+	struct kith_ask q;
+
+	kith_reply_init(reply);
+	kith_ask_init(&q);
+	if (text != NULL)
+		kith_write_key_text(&q.w, key, text);
+	return kith_ask(&q, c, command, reply);
+}
+
+bool kith_ask_try(const struct kith_cli *c, const char *command, const char *key, const char *text,
+		  struct kith_reply *reply)
+{
+	struct kith_cli unreported = *c;
+
+	return kith_ask_plain(&unreported, command, key, text, reply) == KITH_EXIT_YES;
+}
+
 void kith_ask_write_filter(struct kith_writer *w, char *const *words, int count)
 {
 	if (count == 0)

@@ -20,6 +20,12 @@ void kith_ask_init(struct kith_ask *q);
 /* Ends the map; asks; frees the arguments. `reply` is initialised and to be finished. */
 enum kith_exit kith_ask(struct kith_ask *q, struct kith_cli *c, const char *command,
 			struct kith_reply *reply);
+/* Initialises `reply`, and asks with one argument, or with none if `text` is NULL. */
+enum kith_exit kith_ask_plain(struct kith_cli *c, const char *command, const char *key,
+			      const char *text, struct kith_reply *reply);
+/* The same, but records no failure. Returns whether kithd has answered without an error. */
+bool kith_ask_try(const struct kith_cli *c, const char *command, const char *key, const char *text,
+		  struct kith_reply *reply);
 
 /* "filter": words of the command line, none of them if there are none. */
 void kith_ask_write_filter(struct kith_writer *w, char *const *words, int count);

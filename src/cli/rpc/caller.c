@@ -174,29 +174,6 @@ static enum kith_exit unreachable(struct kith_caller *k)
 			     "cannot reach kithd at %s: %s", socket, reason);
 }
 
-/* Prints kithd's document as a failure, and adds the outcome of a change. */
-static bool print_refusal(struct kith_cli *c, struct kith_value root)
-{
-	struct kith_value_walk walk = kith_value_walk(root);
-	struct kith_answer an;
-	struct kith_value value;
-	struct kith_bytes key;
-
-	if (c->failure.outcome == NULL)
-		return kith_answer_value(c, root) == KITH_EXIT_YES;
-	kith_answer_init(&an, false);
-	while (kith_value_pair(&walk, &key, &value)) {
-		if (kith_bytes_are(key, "v") || kith_bytes_are(key, "ok"))
-			continue;
-		kith_write_keyn(&an.w, (const char *)key.p, key.len);
-		kith_write_value(&an.w, value);
-	}
-	if (!kith_value_is(kith_reply_get(root, "error"), KITH_TREE_MAP))
-		kith_answer_failure(&an, &c->failure);
-	kith_write_key_text(&an.w, "outcome", c->failure.outcome);
-	return kith_answer_print(&an, c) == KITH_EXIT_YES;
-}
-
 static enum kith_exit refused(struct kith_caller *k, const char *command, struct kith_reply *reply)
 {
 	struct kith_reply none = {.is_complete = false};
@@ -218,9 +195,8 @@ static enum kith_exit refused(struct kith_caller *k, const char *command, struct
 	if (!known || exit == KITH_EXIT_YES)
 		exit = KITH_EXIT_REFUSED;
 	k->cli->failure.is_stop = k->temporary == KITH_TEMPORARY_STOPPING;
-	/* The request may be repeated after a stop, and a run prints only one document. */
-	if (k->cli->json && kith_value_is(detail, KITH_TREE_MAP) && !k->cli->failure.is_stop)
-		k->cli->failure.is_told = print_refusal(k->cli, reply->root);
+	if (kith_value_is(detail, KITH_TREE_MAP))
+		kith_cli_keep_document(k->cli, reply);
 	return kith_cli_fail(k->cli, exit, kith_reply_text(reply, detail, "code", "refused"),
 			     kith_reply_text(reply, detail, "hint", NULL), "%s",
 			     kith_reply_text(reply, detail, "message", error));
@@ -236,13 +212,12 @@ static enum kith_exit unstored(struct kith_cli *c, const struct kith_reply *repl
 		kith_cli_say(c, "kith: %s", message);
 		return KITH_EXIT_YES;
 	}
+	kith_cli_keep_document(c, reply);
 	(void)kith_cli_fail(c, KITH_EXIT_BUG, "not_stored",
 			    "free some space or repair the disk: see df and journalctl -u kithd\n"
 			    "kithd keeps trying, and kith status shows a failing disk until it succeeds",
 			    "%s", message);
 	c->failure.outcome = "done";
-	if (c->json)
-		c->failure.is_told = print_refusal(c, reply->root);
 	return KITH_EXIT_BUG;
 }
 

@@ -118,12 +118,8 @@ static void print_head(struct kith_cli *c, struct kith_reply *r)
 enum kith_exit kith_fleet_show(struct kith_cli *c)
 {
 	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, "kith.fleet", NULL, NULL, &r);
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.fleet", &r);
 	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, r.root);
 	} else if (got == KITH_EXIT_YES) {

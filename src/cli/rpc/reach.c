@@ -78,12 +78,8 @@ static enum answer ping(struct kith_cli *c, const char *id)
 {
 	enum answer answer = ANSWER_NONE;
 	struct kith_reply r;
-	struct kith_ask q;
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", id);
-	if (kith_ask(&q, c, "kith.ping", &r) != KITH_EXIT_YES)
+	if (kith_ask_plain(c, "kith.ping", "name", id, &r) != KITH_EXIT_YES)
 		answer = ANSWER_REFUSED;
 	else if (is_answered(&r, "ping.direct.result") || is_answered(&r, "ping.via.result") ||
 		 is_answered(&r, "ping.back.result"))
@@ -98,12 +94,9 @@ static enum answer ping(struct kith_cli *c, const char *id)
 static struct own read_status(struct kith_cli *c)
 {
 	struct kith_reply r;
-	struct kith_ask q;
 	struct own own;
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	(void)kith_ask(&q, c, "kith.status", &r);
+	(void)kith_ask_plain(c, "kith.status", NULL, NULL, &r);
 	own = (struct own){
 		.is_in_minority = kith_reply_bool(r.root, "isolated", true) &&
 				  kith_reply_uint(r.root, "members.alive", 0) <=
@@ -125,7 +118,6 @@ enum kith_reach kith_reach_test(const struct kith_cli *c, const struct kith_expu
 	enum answer answer = ANSWER_NONE;
 	uint64_t patience_ms = PATIENCE_MS;
 
-	unreported.json = false;
 	if (unreported.timeout_ms < PING_TIMEOUT_MS)
 		unreported.timeout_ms = PING_TIMEOUT_MS;
 	/* Each round looks again, because the change may have expelled a silent member. */

@@ -118,7 +118,6 @@ static enum kith_exit admit_over_ssh(struct kith_cli *c, const struct kith_args 
 	struct kith_cli member = *c;
 	struct kith_ssh ssh;
 
-	member.json = false;
 	if (authority->vouching_count > 0) {
 		if (kith_ssh_open_default(&member, a, &ssh) == KITH_EXIT_YES)
 			(void)kith_current_scope_limit_dates(&member, authority, m);

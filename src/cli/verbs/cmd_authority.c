@@ -160,16 +160,13 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 				  const struct kith_authority_file *f, const struct kith_vouching *v,
 				  struct kith_impact **x)
 {
-	const bool is_json = c->json;
 	struct kith_signed log = {.all = NULL};
 	struct kith_vouching former = kith_vouch_own_scope(f);
 	const struct kith_delegation *listed;
 	struct kith_mid id;
 	enum kith_exit got;
 
-	c->json = false; /* there need not be a kithd here */
 	got = kith_impact_open(c, authority, NULL, x);
-	c->json = is_json;
 	if (c->via == NULL && (got == KITH_EXIT_UNREACHABLE || got == KITH_EXIT_FORBIDDEN)) {
 		memset(&c->failure, 0, sizeof(c->failure));
 		kith_cli_say(c, "warning: no kithd is reachable to list the hosts that the new scope would expel");

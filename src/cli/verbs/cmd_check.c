@@ -104,14 +104,8 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 static enum kith_exit list(struct kith_cli *c, const char *id)
 {
 	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, "kith.checks", "id", id, &r);
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	if (id != NULL)
-		kith_write_key_text(&q.w, "id", id);
-	got = kith_ask(&q, c, "kith.checks", &r);
 	if (got == KITH_EXIT_YES)
 		got = c->json ? kith_answer_value(c, r.root) : print(c, &r);
 	kith_reply_fini(&r);

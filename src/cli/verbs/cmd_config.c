@@ -40,14 +40,9 @@ static bool is_local_state(const struct kith_cli *c, const char *state)
 /* If a kithd answers, copies its state directory, and its file unless `file` is set. */
 static void ask_paths(struct kith_cli *c, char file[KITH_PLACE_MAX], char state[KITH_PLACE_MAX])
 {
-	struct kith_cli quiet = *c;
 	struct kith_reply r;
-	struct kith_ask q;
 
-	quiet.json = false;
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	if (kith_ask(&q, &quiet, "kith.status", &r) == KITH_EXIT_YES) {
+	if (kith_ask_try(c, "kith.status", NULL, NULL, &r)) {
 		const char *its_file = kith_reply_text(&r, r.root, "daemon.config_path", "");
 		const char *its_state = kith_reply_text(&r, r.root, "daemon.state_dir", "");
 

@@ -60,14 +60,9 @@ static enum kith_exit kith_cmd_failover(struct kith_cli *c, const struct kith_ar
 {
 	const bool has_name = a->operand_count > 0;
 	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, has_name ? "kith.failover" : "kith.failovers",
+					    "name", has_name ? a->operands[0] : NULL, &r);
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	if (has_name)
-		kith_write_key_text(&q.w, "name", a->operands[0]);
-	got = kith_ask(&q, c, has_name ? "kith.failover" : "kith.failovers", &r);
 	if (got == KITH_EXIT_YES)
 		got = c->json ? kith_answer_value(c, r.root) : print(c, &r);
 	if (got == KITH_EXIT_YES)

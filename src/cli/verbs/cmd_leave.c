@@ -70,12 +70,8 @@ static void name_duties(struct kith_cli *c, const struct kith_install *in, bool 
 static enum kith_exit ask_state(struct kith_cli *c, char used[KITH_PLACE_MAX], bool *may_be_seed)
 {
 	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, "kith.status", NULL, NULL, &r);
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.status", &r);
 	if (got == KITH_EXIT_YES)
 		snprintf(used, KITH_PLACE_MAX, "%s",
 			 kith_reply_text(&r, r.root, "daemon.state_dir", "?"));
@@ -184,7 +180,6 @@ static enum kith_exit leave_permanently(struct kith_cli *c, struct kith_install 
 	char word[KITH_SHELL_WORD_MAX];
 	enum kith_exit got = write_mark(c, in, is_running);
 	struct kith_reply r;
-	struct kith_ask q;
 
 	if (got != KITH_EXIT_YES)
 		return got;
@@ -198,9 +193,7 @@ static enum kith_exit leave_permanently(struct kith_cli *c, struct kith_install 
 				"kith forget NAME --everywhere");
 		return print_json(c, in, NULL, true);
 	}
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.leave", &r);
+	got = kith_ask_plain(c, "kith.leave", NULL, NULL, &r);
 	if (got == KITH_EXIT_YES) {
 		report_leave(c, &r);
 		got = print_json(c, in, &r, true);

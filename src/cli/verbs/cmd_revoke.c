@@ -93,18 +93,10 @@ static enum kith_exit take_member(struct kith_cli *c, const struct kith_authorit
 static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file *authority,
 			   const char *name, struct target *t)
 {
-	const bool is_json = c->json;
 	struct kith_listed m;
 	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, "kith.member", "name", name, &r);
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", name);
-	c->json = false; /* that there is no such member may be no failure, and then no document */
-	got = kith_ask(&q, c, "kith.member", &r);
-	c->json = is_json;
 	t->is_unlisted = got == KITH_EXIT_NO;
 	if (got == KITH_EXIT_YES)
 		got = kith_delivery_read(c, &r, name, &m);
@@ -177,7 +169,6 @@ static enum kith_exit refuse_host(struct kith_cli *c, const char *id, const stru
 	struct kith_cli unreported = *c;
 	struct kith_listed m;
 
-	unreported.json = false;
 	if ((e == NULL || e->signed_as != KITH_SIGNED_HOST) &&
 	    kith_delivery_find(&unreported, id, &m) != KITH_EXIT_YES)
 		return KITH_EXIT_YES;

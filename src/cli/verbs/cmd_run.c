@@ -258,14 +258,10 @@ static bool is_drained_by_operator(const struct run *run)
 /* kithd 1.2.0, which reports no states, has one drain for both kith run and the operator. */
 static bool keeps_drains_apart(const struct run *run)
 {
-	struct kith_cli cli = *run->c;
 	struct kith_reply r;
-	struct kith_ask q;
 	bool has_states;
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	has_states = kith_ask(&q, &cli, "kith.checks", &r) == KITH_EXIT_YES &&
+	has_states = kith_ask_try(run->c, "kith.checks", NULL, NULL, &r) &&
 		     kith_value_is(kith_reply_get(r.root, "states"), KITH_TREE_MAP);
 	kith_reply_fini(&r);
 	return has_states;

@@ -17,13 +17,7 @@ static const struct kith_flag kith_stats_flags[] = {
 
 static enum kith_exit fetch(struct kith_cli *c, const struct kith_args *a, struct kith_reply *r)
 {
-	struct kith_ask q;
-
-	kith_reply_init(r);
-	kith_ask_init(&q);
-	if (a->operand_count > 0)
-		kith_write_key_text(&q.w, "prefix", a->operands[0]);
-	return kith_ask(&q, c, "kith.stats", r);
+	return kith_ask_plain(c, "kith.stats", "prefix", a->operand_count > 0 ? a->operands[0] : NULL, r);
 }
 
 /* Walks all counters of a reply: group.name and value. */

@@ -215,7 +215,6 @@ static enum kith_exit judge(struct kith_reply *r)
 static enum kith_exit kith_cmd_status(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_reply r;
-	struct kith_ask q;
 	char members[LINE_MAX_LEN];
 	enum kith_exit got;
 
@@ -224,9 +223,7 @@ static enum kith_exit kith_cmd_status(struct kith_cli *c, const struct kith_args
 			c->timeout_ms = FLEET_TIMEOUT_MS;
 		return kith_fleet_show(c);
 	}
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.status", &r);
+	got = kith_ask_plain(c, "kith.status", NULL, NULL, &r);
 	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, r.root);
 	} else if (got == KITH_EXIT_YES && c->plain) {

@@ -123,19 +123,16 @@ static bool reaches_cluster(struct kith_cli *c, const struct kith_idfile *f)
  * may refuse those of a replaced authority, so only the ticket's own decides. */
 static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f)
 {
-	const bool is_json = c->json;
 	enum kith_exit got = KITH_EXIT_UNREACHABLE;
 	struct kith_failure refusal = {.exit = KITH_EXIT_YES};
 	bool is_reached;
 
-	c->json = false;
 	is_reached = reaches_cluster(c, f);
 	for (unsigned i = 0; is_reached && i < f->vouching_count; i++) {
 		got = kith_vouch_tell(c, &f->vouchings[i]);
 		refusal = c->failure;
 		memset(&c->failure, 0, sizeof(c->failure));
 	}
-	c->json = is_json;
 	if (got == KITH_EXIT_REFUSED)
 		return kith_cli_fail(c, got, "refused", refusal.hint,
 				     "the cluster cannot take the ticket: %s", refusal.message);

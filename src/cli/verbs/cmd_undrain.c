@@ -74,11 +74,8 @@ static enum kith_exit end_drain(struct undrain *u)
 /* Releases up to 1.2.0 report no states, and would pass on a result from before the undrain. */
 static enum kith_exit fetch_checks(struct kith_cli *c, struct kith_reply *r)
 {
-	struct kith_ask q;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, "kith.checks", NULL, NULL, r);
 
-	kith_ask_init(&q);
-	got = kith_ask(&q, c, "kith.checks", r);
 	if (got != KITH_EXIT_YES || kith_value_is(kith_reply_get(r->root, "states"), KITH_TREE_MAP))
 		return got;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "unsupported",
@@ -244,18 +241,14 @@ static enum kith_exit repeat(struct undrain *u, enum kith_exit (*step)(struct un
 static enum kith_exit end_drain_and_wait(struct undrain *u)
 {
 	struct kith_cli *c = u->cli;
-	const bool is_json = c->json;
 	char clean[TEXT_MAX_LEN];
 	enum kith_exit got;
 
-	c->quiet |= is_json;
-	c->json = false; /* a refusal is printed only if it ends the wait */
 	got = repeat(u, list_services);
 	if (got == KITH_EXIT_YES)
 		got = repeat(u, end_drain);
 	if (got == KITH_EXIT_YES)
 		got = repeat(u, look);
-	c->json = is_json;
 	if (got == KITH_EXIT_YES && u->id != NULL)
 		kith_cli_say(c, "%s is in use", kith_clean(u->id, clean, sizeof(clean)));
 	else if (got == KITH_EXIT_YES &&

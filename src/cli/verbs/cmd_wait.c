@@ -253,7 +253,6 @@ static bool is_stale(struct kith_reply *r)
 
 static enum kith_exit look(struct kith_caller *k, const struct condition *cond, struct found *f)
 {
-	const bool is_json = k->cli->json;
 	const char *command;
 	struct kith_reply r;
 	struct kith_ask q;
@@ -264,9 +263,7 @@ static enum kith_exit look(struct kith_caller *k, const struct condition *cond, 
 	kith_ask_init(&q);
 	command = write_question(&q.w, cond);
 	kith_write_end(&q.w);
-	k->cli->json = false; /* a refusal is printed only if it ends the wait */
 	got = kith_caller_call(k, command, &q.buf, &r);
-	k->cli->json = is_json;
 	kith_buf_fini(&q.buf);
 	f->index = kith_reply_uint(r.root, "index", 0);
 	if (strcmp(kith_reply_text(&r, r.root, "error.code", ""), "not_ready") == 0) {

@@ -8,13 +8,8 @@
 static enum kith_exit kith_cmd_why(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_reply r;
-	struct kith_ask q;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, "kith.why", "name", a->operands[0], &r);
 
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	kith_write_key_text(&q.w, "name", a->operands[0]);
-	got = kith_ask(&q, c, "kith.why", &r);
 	if (got == KITH_EXIT_YES && c->json) {
 		got = kith_answer_value(c, r.root);
 	} else if (got == KITH_EXIT_YES) {
