@@ -15,12 +15,12 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/admit_io.h \
 	%D%/admission/authority_file.c \
 	%D%/admission/authority_file.h \
+	%D%/admission/calls.c \
+	%D%/admission/calls.h \
 	%D%/admission/chain.c \
 	%D%/admission/chain.h \
 	%D%/admission/confirm.c \
 	%D%/admission/confirm.h \
-	%D%/admission/current_key.c \
-	%D%/admission/current_key.h \
 	%D%/admission/current_scope.c \
 	%D%/admission/current_scope.h \
 	%D%/admission/delivery.c \
@@ -31,6 +31,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/first_host.h \
 	%D%/admission/former.c \
 	%D%/admission/former.h \
+	%D%/admission/gate.c \
+	%D%/admission/gate.h \
 	%D%/admission/impact.c \
 	%D%/admission/impact.h \
 	%D%/admission/install.c \
@@ -75,6 +77,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/seeds.h \
 	%D%/admission/signed.c \
 	%D%/admission/signed.h \
+	%D%/admission/signer.c \
+	%D%/admission/signer.h \
 	%D%/admission/standing.c \
 	%D%/admission/standing.h \
 	%D%/admission/target.c \

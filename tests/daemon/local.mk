@@ -77,6 +77,7 @@ ci_scripts += \
 slow_scripts += \
 	%D%/authority.sh \
 	%D%/conf_syntax.sh \
+	%D%/gate.py \
 	%D%/life.sh \
 	%D%/procedures.py \
 	%D%/saved_files.sh \

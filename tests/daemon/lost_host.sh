@@ -42,7 +42,12 @@ start e -o "cluster.seed=$(addr a)"
 until_true sees a alive e
 
 "$kith" -q admit e -a "$authority" >/dev/null # a spare identity
-check "a ticket's host is converted" ask a -q renew e -a "$authority"
+for verb in revoke renew; do
+	try $verb e -a "$authority"
+	claim_exit "$verb takes no ticket's host for the log's host of that name" 1 "give the full id"
+done
+id=$(ask a --json why e | jq -r .member.id)
+check "a ticket's host is converted" ask a -q renew "$id" -a "$authority"
 try revoke e -a "$authority"
 claim_exit "its former ticket, spare identity and unused renewer are listed" 0 \
 	"If it held this ticket" "other identity of e" "Its renewer e"

@@ -5,7 +5,7 @@
 It uses these files beside the link through which it runs:
 
     answers.json   {STEP: further keys of its reply}, with a list for bytes; "describe" may have
-                   "signs", which replaces the nonce
+                   "signs", which replaces the nonce, and the "seed" of its key
     kith           a link to the real command, which serves the calls to kithd
     calls          gets the arguments
     STEP.sent      gets the file of a step
@@ -33,11 +33,11 @@ def pack(value):
     return kind + struct.pack(">H", len(data)) + data
 
 
-def prove(nonce):
+def prove(nonce, seed):
     sodium = ctypes.CDLL(ctypes.util.find_library("sodium"))
     key, secret, proof = (ctypes.create_string_buffer(size) for size in (32, 64, 64))
     signed = b"kth.admit2".ljust(32, b"\0") + nonce
-    sodium.crypto_sign_seed_keypair(key, secret, bytes(range(32)))
+    sodium.crypto_sign_seed_keypair(key, secret, seed)
     sodium.crypto_sign_detached(proof, None, signed, ctypes.c_ulonglong(len(signed)), secret)
     return {"key": key.raw, "proof": proof.raw}
 
@@ -47,7 +47,8 @@ def answer(step, request):
     given = json.loads((HERE / "answers.json").read_text()).get(step, {})
     if b"# SECRET" in request:
         (HERE / f"{step}.sent").write_bytes(request[request.index(b"# SECRET"):])
-    proof = prove(bytes(given.get("signs", request[-32:]))) if step == "describe" else {}
+    seed = bytes(given.get("seed", range(32)))
+    proof = prove(bytes(given.get("signs", request[-32:])), seed) if step == "describe" else {}
     return pack({"ok": True, **proof, **given})
 
 

@@ -382,7 +382,7 @@ def long_chain():
     check("the third is no use for pools", "its pools can create no ticket" in said[2], said[2])
     check("and the fourth cannot delegate", "can create no renewer" in said[3], said[3])
     said = web.kith("ticket", "-a", "d.authority", code=6).stderr
-    check("the refusal names a cure without the retired keys", "LOSING THE AUTHORITY" in said, said)
+    check("the refusal names a cure without the retired keys", "REPLACING AN AUTHORITY" in said, said)
 
 
 def left_behind():

@@ -4,8 +4,6 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/text.h"
-#include "cli/admission/issued.h"
-#include "cli/admission/vouch.h"
 
 #include <string.h>
 #include <time.h>
@@ -72,10 +70,13 @@ uint8_t kith_admit_rights(const struct kith_admit *m)
 	return rights;
 }
 
-static void fill(struct kith_certificate *cert, const struct kith_admit *m)
+enum kith_exit kith_admit_fill(struct kith_cli *c, const struct kith_admit *m,
+			       struct kith_certificate *cert)
 {
 	const struct timespec now = wall_clock();
 
+	if (kith_admit_check(c, m) != KITH_EXIT_YES)
+		return KITH_EXIT_USAGE;
 	memset(cert, 0, sizeof(*cert));
 	cert->rights = kith_admit_rights(m);
 	memcpy(cert->identity, m->identity, KITH_KEY_LEN);
@@ -85,61 +86,10 @@ static void fill(struct kith_certificate *cert, const struct kith_admit *m)
 		cert->serial = m->serial;
 	if (m->not_after != 0)
 		cert->not_after = m->not_after;
-	kith_vouch_shorten(cert, m->until_max_s != 0 ? m->until_max_s : UINT32_MAX, m->hours_max);
 	memcpy(cert->name, m->name, strlen(m->name) + 1);
 	memcpy(cert->zone, m->zone, strlen(m->zone) + 1);
 	memcpy(cert->roles, m->services, strlen(m->services) + 1);
-}
-
-/* Written down before it is given away. */
-static enum kith_exit note(struct kith_cli *c, const struct kith_authority_file *authority,
-			   const struct kith_certificate *cert, bool is_renewal)
-{
-	struct kith_issued what = {.what = is_renewal ? "renewed" : "admitted", .name = cert->name,
-				   .zone = cert->zone, .services = cert->roles, .until = cert->not_after,
-				   .certificate = cert};
-
-	kith_mid_make(&what.id, cert->identity);
-	return kith_issued_add(c, authority, &what);
-}
-
-enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority_file *authority,
-				 const struct kith_admit *m, struct kith_idfile *f,
-				 uint32_t *not_after)
-{
-	struct kith_identity id;
-	struct kith_certificate cert;
-	struct kith_cid cid;
-	uint8_t bytes[KITH_CERTIFICATE_MAX];
-	size_t len = sizeof(bytes);
-	enum kith_exit got = kith_admit_check(c, m);
-	int err;
-
-	if (got == KITH_EXIT_YES)
-		got = kith_admit_start(c);
-	if (got != KITH_EXIT_YES)
-		return got;
-	memset(f, 0, sizeof(*f));
-	fill(&cert, m);
-	kith_cid_make(&cid, authority->cluster);
-	err = kith_identity_init(&id, authority->seed);
-	if (err == 0 && (got = kith_vouch_narrow(c, authority, &cert)) != KITH_EXIT_YES) {
-		kith_wipe(&id, sizeof(id));
-		return got;
-	}
-	if (err == 0)
-		err = kith_cert_sign(&cert, &id, &cid, bytes, &len);
-	kith_wipe(&id, sizeof(id));
-	if (err == KITH_EINVAL)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "the name, zone or a service pattern has an invalid character: use "
-				     "a-z, 0-9, '.' and '-'");
-	if (err != 0)
-		return kith_cli_fail(c, KITH_EXIT_CONFIG, "key", NULL,
-				     "the authority's key is invalid; restore its file from a copy");
-	*not_after = cert.not_after;
-	got = kith_admit_file(c, authority, (struct kith_bytes){bytes, len}, f);
-	return got == KITH_EXIT_YES ? note(c, authority, &cert, m->is_renewal) : got;
+	return KITH_EXIT_YES;
 }
 
 enum kith_exit kith_admit_file(struct kith_cli *c, const struct kith_authority_file *authority,
@@ -151,14 +101,21 @@ enum kith_exit kith_admit_file(struct kith_cli *c, const struct kith_authority_f
 	if (got != KITH_EXIT_YES)
 		return got;
 	*f = (struct kith_idfile){.certificate_len = certificate.len};
-	memcpy(f->certificate, certificate.p, certificate.len);
-	kith_vouch_path(authority, key, f);
+	f->authority_count = authority->anchor_count;
+	memcpy(f->authorities, authority->anchors, sizeof(f->authorities));
+	if (authority->anchor_count == 0)
+		memcpy(f->authorities[f->authority_count++], key, KITH_KEY_LEN);
+	f->vouching_count = authority->vouching_count;
+	memcpy(f->vouchings, authority->vouchings, sizeof(f->vouchings));
 	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
 	memcpy(f->cluster_keys, authority->cluster_keys, sizeof(f->cluster_keys));
 	f->cluster_key_count = authority->cluster_key_count;
 	memcpy(f->seeds, authority->seeds, sizeof(f->seeds));
 	f->seed_count = authority->seed_count;
-	memcpy(f->name, kith_admit_certificate(f).name, sizeof(f->name));
+	if (certificate.len > 0) {
+		memcpy(f->certificate, certificate.p, certificate.len);
+		memcpy(f->name, kith_admit_certificate(f).name, sizeof(f->name));
+	}
 	return KITH_EXIT_YES;
 }
 

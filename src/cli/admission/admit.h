@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* cli/admission/admit.h: signs certificates with an authority. Needs no daemon. */
+/* cli/admission/admit.h: describes a new certificate, and the file that installs it. */
 #ifndef KITH_CLI_ADMIT_H
 #define KITH_CLI_ADMIT_H
 
@@ -25,8 +25,6 @@ struct kith_admit {
 	uint8_t other_rights;  /* that no flag grants, and that a renewal keeps */
 	uint64_t serial;       /* 0: the time of signing */
 	uint32_t not_after;    /* 0: by `days` */
-	uint32_t until_max_s;  /* unix seconds, by the cluster's delegations; 0: no limit */
-	uint16_t hours_max;    /* the same for its lifetime */
 	bool is_renewal;       /* as it is told of in the list of what was issued */
 };
 
@@ -36,14 +34,13 @@ enum kith_exit kith_admit_check(struct kith_cli *c, const struct kith_admit *m);
 enum kith_exit kith_admit_check_dots(struct kith_cli *c, const char *name);
 /* Returns the rights that its certificate gets. */
 uint8_t kith_admit_rights(const struct kith_admit *m);
-/* Signs what `m` says and fills in *f but for its identity seed. */
-enum kith_exit kith_admit_member(struct kith_cli *c, const struct kith_authority_file *authority,
-				 const struct kith_admit *m, struct kith_idfile *f,
-				 uint32_t *not_after);
-/* Fills in *f in the same way around an existing, well-formed certificate. */
+/* Checks the request, and fills in its unsigned certificate. */
+enum kith_exit kith_admit_fill(struct kith_cli *c, const struct kith_admit *m,
+			       struct kith_certificate *cert);
+/* Gives *f the authority's path, keys and seeds, and a well-formed certificate unless that is empty. */
 enum kith_exit kith_admit_file(struct kith_cli *c, const struct kith_authority_file *authority,
 			       struct kith_bytes certificate, struct kith_idfile *f);
-/* Returns the certificate of a file that kith_admit_member() has filled in. */
+/* Returns the certificate of a file that kith_admit_file() has filled in. */
 struct kith_certificate kith_admit_certificate(const struct kith_idfile *f);
 
 #endif

@@ -134,8 +134,9 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
 }
 
 enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
-				uint32_t not_after, kith_limit_set widened)
+				kith_limit_set widened)
 {
+	const uint32_t not_after = kith_admit_certificate(f).not_after;
 	char date[KITH_DATE_TEXT];
 	enum kith_exit got;
 

@@ -13,7 +13,7 @@ enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, c
 /* The file on standard output, which nobody else may read if that is a new file of one's own; then until
  * when and for whom it is good. Shared with renew. */
 enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
-				uint32_t not_after, kith_limit_set widened);
+				kith_limit_set widened);
 /* Reads all of standard input; CONFIG if it has `room` bytes or more. */
 enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len);
 enum { KITH_DATE_TEXT = 16 };

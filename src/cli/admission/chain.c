@@ -43,47 +43,75 @@ static const uint8_t *key_of(const struct kith_chain *chain, const struct kith_m
 	return NULL;
 }
 
-/* Marks the entries that lie on a valid path up from `id`, one level in each round, as the core
- * judges them. Returns whether `above` is among them, or an anchor if that is NULL. */
-static bool climb(const struct kith_chain *chain, const struct kith_mid *id,
-		  const struct kith_mid *above, const struct kith_certificate *cert)
+bool kith_delegation_beats(const struct kith_delegation *a, const struct kith_delegation *b)
 {
-	uint8_t level[KITH_CHAIN_MAX] = {0};
+	return a->scope.until != b->scope.until ? a->scope.until > b->scope.until
+						: a->signed_s > b->signed_s;
+}
 
-	for (int round = 1; round <= KITH_VOUCHINGS_MAX + 1; round++) {
-		for (size_t i = 0; i < chain->count; i++) {
-			const struct kith_delegation *d = &chain->all[i];
-			const bool may_delegate = (d->scope.flags & KITH_VOUCH_VOUCHES) != 0;
-			bool is_next = round == 1 && !d->is_retired && kith_same_id(&d->id, id);
+/* As in the core, a retired authority carries only its heir. */
+static bool carries(const struct kith_delegation *d, const struct kith_chain_path *below)
+{
+	if (below->count == 0)
+		return !d->is_retired;
+	return (d->scope.flags & KITH_VOUCH_VOUCHES) != 0 &&
+	       (!d->is_retired || kith_same_id(&d->heir, &below->all[below->count - 1]->id));
+}
 
-			for (size_t k = 0; round > 1 && may_delegate && k < chain->count; k++)
-				is_next |= level[k] == round - 1 &&
-					   kith_same_id(&chain->all[k].by, &d->id) &&
-					   (!d->is_retired ||
-					    kith_same_id(&d->heir, &chain->all[k].id));
-			if (!is_next || level[i] != 0 ||
-			    (cert != NULL && !d->is_anchor &&
-			     kith_scope_judge(&d->scope, cert) != KITH_SCOPE_NONE))
-				continue;
-			if (above != NULL ? kith_same_id(&d->id, above) : d->is_anchor)
-				return true;
-			level[i] = (uint8_t)round;
-		}
+static bool climb(const struct kith_chain *chain, const struct kith_mid *id,
+		  const struct kith_chain_path *below, kith_chain_path_f visit, void *ctx)
+{
+	for (size_t i = 0; i < chain->count && below->count <= KITH_VOUCHINGS_MAX; i++) {
+		const struct kith_delegation *d = &chain->all[i];
+		struct kith_chain_path path = *below;
+
+		path.all[path.count++] = d;
+		if (kith_same_id(&d->id, id) && carries(d, below) &&
+		    (visit(ctx, &path) ||
+		     (!d->is_anchor && climb(chain, &d->by, &path, visit, ctx))))
+			return true;
 	}
 	return false;
+}
+
+bool kith_chain_walk(const struct kith_chain *chain, const struct kith_mid *id,
+		     kith_chain_path_f visit, void *ctx)
+{
+	return climb(chain, id, &(struct kith_chain_path){.count = 0}, visit, ctx);
+}
+
+static bool ends_at(void *ctx, const struct kith_chain_path *path)
+{
+	const struct kith_mid *const *above = ctx;
+	const struct kith_delegation *top = path->all[path->count - 1];
+
+	return *above != NULL ? kith_same_id(&top->id, *above) : top->is_anchor;
+}
+
+bool kith_chain_path_allows(const struct kith_chain_path *path, const struct kith_certificate *cert)
+{
+	for (size_t i = 0; i + 1 < path->count; i++)
+		if (kith_scope_judge(&path->all[i]->scope, cert) != KITH_SCOPE_NONE)
+			return false;
+	return path->all[path->count - 1]->is_anchor;
+}
+
+static bool allows(void *cert, const struct kith_chain_path *path)
+{
+	return kith_chain_path_allows(path, *(const struct kith_certificate **)cert);
 }
 
 bool kith_chain_is_above(const struct kith_chain *chain, const struct kith_mid *above,
 			 const struct kith_mid *id)
 {
-	return climb(chain, id, above, NULL);
+	return kith_chain_walk(chain, id, ends_at, &above);
 }
 
 bool kith_chain_allows(const struct kith_chain *chain, const struct kith_certificate *cert)
 {
 	const struct kith_mid issuer = issuer_of(cert);
 
-	return climb(chain, &issuer, NULL, cert);
+	return kith_chain_walk(chain, &issuer, allows, &cert);
 }
 
 bool kith_chain_is_own(const struct kith_chain *chain, const struct kith_certificate *cert)
@@ -105,14 +133,6 @@ bool kith_chain_is_of_ticket(const struct kith_chain *chain, const struct kith_c
 		    (chain->all[i].scope.flags & KITH_VOUCH_TICKET) != 0)
 			return !kith_chain_is_own(chain, cert);
 	return false;
-}
-
-bool kith_chain_is_orphaned(const struct kith_chain *chain, struct kith_reply *r)
-{
-	char id[KITH_ID_TEXT];
-
-	kith_hex_write(chain->principal.b, sizeof(chain->principal.b), id);
-	return kith_reply_bool(kith_vouch_find(r, id), "retired", true);
 }
 
 enum kith_exit kith_chain_verify(struct kith_cli *c, const struct kith_chain *chain,
@@ -170,16 +190,16 @@ void kith_chain_retire(struct kith_chain *chain, const struct kith_revocation *w
 	}
 }
 
-/* Of two delegations the one that lasts longer counts, then the later. The log has no rights or
- * flags, so any later entry may be narrower. Its time can be a second after the signature's. */
+/* An older log has no rights or flags, so any later entry may be narrower. The time of an entry can
+ * be a second after the signature's. */
 static bool is_superseded(const struct kith_delegation *d, const struct kith_signed_entry *e)
 {
-	const uint64_t logged_s = e->cert.serial / 1000;
+	const struct kith_delegation logged = {.scope.until = e->cert.not_after,
+					       .signed_s = e->cert.serial / 1000};
 
-	if (e->cert.not_after != d->scope.until)
-		return e->cert.not_after > d->scope.until;
-	if (logged_s < d->signed_s || logged_s > d->signed_s + 1)
-		return logged_s > d->signed_s;
+	if (logged.scope.until != d->scope.until || logged.signed_s < d->signed_s ||
+	    logged.signed_s > d->signed_s + 1)
+		return kith_delegation_beats(&logged, d);
 	return strcmp(e->cert.zone, d->scope.zone) != 0 ||
 	       strcmp(e->cert.roles, d->scope.services) != 0 ||
 	       (e->kind == KITH_SIGNED_DELEGATION &&
@@ -212,23 +232,31 @@ static void add_anchor(struct kith_chain *chain, const uint8_t key[KITH_KEY_LEN]
 	kith_authority_id(d->id.b, key);
 }
 
-void kith_chain_add(struct kith_chain *chain, const struct kith_vouching_line *line)
+bool kith_delegation_read(const struct kith_vouching_line *line, struct kith_delegation *d)
 {
 	struct kith_record_head h;
-	struct kith_vouching scope;
-	const uint8_t *key;
-	struct kith_mid id;
 
-	if (!kith_vouch_read(line, &scope) || kith_record_read(line->bytes, line->len, &h) != 0)
-		return;
-	kith_authority_id(id.b, scope.key);
-	key = key_of(chain, &h.owner);
+	*d = (struct kith_delegation){.signed_s = 0};
+	if (!kith_vouch_read(line, &d->scope) ||
+	    kith_record_read(line->bytes, line->len, &h) != 0 || h.len != line->len)
+		return false;
+	kith_authority_id(d->id.b, d->scope.key);
+	d->by = h.owner;
+	d->signed_s = h.seq;
+	return true;
+}
+
+void kith_chain_add(struct kith_chain *chain, const struct kith_vouching_line *line)
+{
+	struct kith_delegation d;
+	const uint8_t *key = kith_delegation_read(line, &d) ? key_of(chain, &d.by) : NULL;
+
 	if (key != NULL && chain->count < KITH_CHAIN_MAX &&
-	    kith_chain_find(chain, &h.owner, &id) == NULL &&
-	    kith_verify(key, KITH_LABEL_RECORD, &chain->cid, line->bytes, h.len - KITH_RECORD_SIG,
-			line->bytes + h.len - KITH_RECORD_SIG) == 0)
-		chain->all[chain->count++] = (struct kith_delegation){
-			.id = id, .by = h.owner, .scope = scope, .signed_s = h.seq};
+	    kith_chain_find(chain, &d.by, &d.id) == NULL &&
+	    kith_verify(key, KITH_LABEL_RECORD, &chain->cid, line->bytes,
+			line->len - KITH_RECORD_SIG,
+			line->bytes + line->len - KITH_RECORD_SIG) == 0)
+		chain->all[chain->count++] = d;
 }
 
 /* kithd lists parents before their delegates. */
@@ -250,22 +278,19 @@ static void add_listed(struct kith_chain *chain, struct kith_reply *r)
 static void read_retirement(struct kith_delegation *d, struct kith_reply *r)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
-	char id[KITH_ID_TEXT], by[KITH_ID_TEXT] = "";
+	struct kith_mid id, by, heir;
 	struct kith_value item;
-	struct kith_mid heir;
 
-	kith_hex_write(d->id.b, sizeof(d->id.b), id);
-	if (!d->is_anchor)
-		kith_hex_write(d->by.b, sizeof(d->by.b), by);
 	while (kith_value_next(&walk, &item)) {
-		if (strcmp(kith_reply_text(r, item, "id", ""), id) != 0 ||
-		    strcmp(kith_reply_text(r, item, "by", ""), by) != 0)
+		if (!kith_vouch_read_id(item, "id", &id) || !kith_same_id(&id, &d->id))
+			continue;
+		(void)kith_vouch_read_id(item, "by", &by); /* an anchor has zeros */
+		if (!kith_same_id(&by, &d->by))
 			continue;
 		d->is_retired = kith_reply_bool(item, "retired", false);
 		if (!d->is_retired)
 			return;
-		if (kith_hex_read(kith_reply_text(r, item, "heir", ""), heir.b, sizeof(heir.b)) ==
-		    0)
+		if (kith_vouch_read_id(item, "heir", &heir))
 			d->heir = heir;
 	}
 }
@@ -315,11 +340,9 @@ static void anchor_if_accepted(struct kith_chain *chain, struct kith_reply *r,
 			       const struct kith_mid *id)
 {
 	const uint8_t *key = key_of(chain, id);
-	char text[KITH_ID_TEXT];
 
-	kith_hex_write(id->b, sizeof(id->b), text);
 	if (key != NULL && chain->count < KITH_CHAIN_MAX && !kith_chain_is_above(chain, NULL, id) &&
-	    !kith_reply_bool(kith_vouch_find(r, text), "retired", true))
+	    kith_vouch_is_accepted(r, id))
 		add_anchor(chain, key);
 }
 

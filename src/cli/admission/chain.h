@@ -10,6 +10,7 @@
 #ifndef KITH_CLI_CHAIN_H
 #define KITH_CLI_CHAIN_H
 
+#include "cli/admission/calls.h"
 #include "cli/admission/delivery.h"
 #include "cli/admission/signed.h"
 #include "client/reply.h"
@@ -43,6 +44,17 @@ static inline bool kith_same_id(const struct kith_mid *a, const struct kith_mid 
 	return memcmp(a->b, b->b, sizeof(a->b)) == 0;
 }
 
+/* The delegations from a key upwards. The path is complete if its last entry is an anchor. */
+struct kith_chain_path {
+	const struct kith_delegation *all[KITH_VOUCHINGS_MAX + 1];
+	size_t count;
+};
+
+/* Reads a delegation without checking its signature. */
+bool kith_delegation_read(const struct kith_vouching_line *line, struct kith_delegation *d);
+/* Returns whether members prefer `a` to `b`: it lasts longer, or as long and is signed later. */
+bool kith_delegation_beats(const struct kith_delegation *a, const struct kith_delegation *b);
+
 /* Reads an answer to kith.authorities, which may be empty, and drops what does not verify. */
 enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_file *file,
 			       struct kith_reply *r, struct kith_chain *chain);
@@ -61,6 +73,13 @@ void kith_chain_retire(struct kith_chain *chain, const struct kith_revocation *w
 /* Returns the delegation from `by` to `id`, or NULL. */
 const struct kith_delegation *kith_chain_find(const struct kith_chain *chain,
 					      const struct kith_mid *by, const struct kith_mid *id);
+/* Calls `visit` with each valid path up from `id`, complete or not, until that returns true. */
+typedef bool (*kith_chain_path_f)(void *ctx, const struct kith_chain_path *path);
+bool kith_chain_walk(const struct kith_chain *chain, const struct kith_mid *id,
+		     kith_chain_path_f visit, void *ctx);
+/* Returns whether the path is complete, and each of its scopes allows the certificate. */
+bool kith_chain_path_allows(const struct kith_chain_path *path,
+			    const struct kith_certificate *cert);
 /* Returns whether `above` is `id` or on one of its valid paths. NULL stands for any anchor. */
 bool kith_chain_is_above(const struct kith_chain *chain, const struct kith_mid *above,
 			 const struct kith_mid *id);
@@ -69,8 +88,6 @@ bool kith_chain_allows(const struct kith_chain *chain, const struct kith_certifi
 /* Returns whether the principal issued the certificate, or its renewer, or a pool's own ticket. */
 bool kith_chain_is_own(const struct kith_chain *chain, const struct kith_certificate *cert);
 bool kith_chain_is_of_ticket(const struct kith_chain *chain, const struct kith_certificate *cert);
-/* Returns whether kithd, by its answer to kith.authorities, no longer trusts the principal. */
-bool kith_chain_is_orphaned(const struct kith_chain *chain, struct kith_reply *r);
 /* Checks the signature and the path of a listed certificate. REFUSED: it does not verify. */
 enum kith_exit kith_chain_verify(struct kith_cli *c, const struct kith_chain *chain,
 				 const struct kith_listed *m);

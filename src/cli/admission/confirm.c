@@ -34,8 +34,8 @@ static enum kith_exit read_other(struct kith_cli *c, struct kith_confirm *x,
 	struct kith_cli unreported = *c;
 
 	unreported.quiet = true;
-	for (size_t i = 0; i < x->chain->count; i++) {
-		const struct kith_delegation *d = &x->chain->all[i];
+	for (size_t i = 0; i < x->signer->chain.count; i++) {
+		const struct kith_delegation *d = &x->signer->chain.all[i];
 		struct kith_other_log *other;
 		enum kith_exit got;
 
@@ -73,9 +73,9 @@ static enum kith_exit read_others(struct kith_cli *c, struct kith_confirm *x)
 	const char *directory;
 	int count;
 
-	(void)kith_issued_path(x->signer, own);
+	(void)kith_issued_path(x->signer->file, own);
 	directory = dirname(memcpy(copy, own, sizeof(copy)));
-	memcpy(file.cluster, x->signer->cluster, sizeof(file.cluster));
+	memcpy(file.cluster, x->signer->file->cluster, sizeof(file.cluster));
 	count = scandir(directory, &entries, is_log, alphasort);
 	if (count < 0 && errno != EACCES)
 		got = kith_cli_fail_errno(c, errno, "repeat the command", "cannot list %s",
@@ -109,14 +109,15 @@ void kith_confirm_fini(struct kith_confirm *x)
 static bool counts_for(const struct kith_confirm *x, const struct kith_other_log *o,
 		       const struct kith_mid *issuer)
 {
-	return o->author->is_anchor || kith_chain_is_above(x->chain, &o->author->id, issuer);
+	return o->author->is_anchor ||
+	       kith_chain_is_above(&x->signer->chain, &o->author->id, issuer);
 }
 
 /* Returns the host's revocation, or else its last certificate, or NULL. */
 static const struct kith_signed_entry *
 find_last(const struct kith_confirm *x, const struct kith_mid *id, const struct kith_mid *issuer)
 {
-	const struct kith_signed_entry *last = kith_signed_find(x->log, id);
+	const struct kith_signed_entry *last = kith_signed_find(&x->signer->log, id);
 
 	for (const struct kith_other_log *o = x->others; o != NULL; o = o->next) {
 		const struct kith_signed_entry *e = kith_signed_find(&o->log, id);
@@ -137,7 +138,7 @@ static bool has_damaged_log(const struct kith_confirm *x, const struct kith_mid 
 	for (const struct kith_other_log *o = x->others; o != NULL; o = o->next)
 		if (o->log.is_damaged && o->log.count > 0 && counts_for(x, o, issuer))
 			return true;
-	return x->log->is_damaged;
+	return x->signer->log.is_damaged;
 }
 
 /* --- comparing ------------------------------------------------------------------------------- */
@@ -150,7 +151,7 @@ static enum kith_exit undo_replay(struct kith_cli *c, const struct kith_confirm 
 {
 	const struct kith_certificate listed = *cert;
 
-	if (last->kind == KITH_SIGNED_HOST && !kith_vouch_is_renewer_file(x->signer) &&
+	if (last->kind == KITH_SIGNED_HOST && !kith_vouch_is_renewer_file(x->signer->file) &&
 	    last->cert.serial / 1000 >= cert->serial / 1000 &&
 	    (strcmp(last->cert.name, cert->name) != 0 || strcmp(last->cert.zone, cert->zone) != 0))
 		return kith_cli_fail(
@@ -233,20 +234,21 @@ enum kith_exit kith_confirm(struct kith_cli *c, struct kith_confirm *x, const st
 			    struct kith_certificate *cert)
 {
 	const struct kith_signed_entry *last;
-	enum kith_exit got = kith_chain_verify(c, x->chain, m);
+	enum kith_exit got = kith_chain_verify(c, &x->signer->chain, m);
 	struct kith_mid issuer;
 	bool is_foreign;
 
 	*cert = m->cert;
 	memcpy(issuer.b, cert->issuer, sizeof(issuer.b));
 	/* The host of a renewer or a pool has no log of the admissions. */
-	is_foreign = !kith_same_id(&issuer, &x->chain->own) && !x->chain->is_pool &&
-		     !kith_vouch_is_renewer_file(x->signer);
+	is_foreign = !kith_same_id(&issuer, &x->signer->chain.own) && !x->signer->chain.is_pool &&
+		     !kith_vouch_is_renewer_file(x->signer->file);
 	if (got == KITH_EXIT_YES && is_foreign && !x->has_read_others)
 		got = read_others(c, x);
 	if (got != KITH_EXIT_YES)
 		return got;
-	last = is_foreign ? find_last(x, &m->mid, &issuer) : kith_signed_find(x->log, &m->mid);
+	last = is_foreign ? find_last(x, &m->mid, &issuer)
+			  : kith_signed_find(&x->signer->log, &m->mid);
 	if (last != NULL && last->kind == KITH_SIGNED_ENDED)
 		return kith_cli_fail(c, KITH_EXIT_REFUSED, "revoked",
 				     "send the revocation again: kith revoke NODE",
@@ -263,5 +265,5 @@ enum kith_exit kith_confirm(struct kith_cli *c, struct kith_confirm *x, const st
 		got = undo_replay(c, x, last, cert);
 	if (got != KITH_EXIT_YES || !is_foreign)
 		return got;
-	return check_foreign(c, x, m, last, cert, is_renewer(x->chain, &issuer));
+	return check_foreign(c, x, m, last, cert, is_renewer(&x->signer->chain, &issuer));
 }

@@ -8,13 +8,11 @@
 #ifndef KITH_CLI_CONFIRM_H
 #define KITH_CLI_CONFIRM_H
 
-#include "cli/admission/chain.h"
+#include "cli/admission/signer.h"
 
 /* The caller fills in the first part, and zeroes the rest. */
 struct kith_confirm {
-	const struct kith_authority_file *signer;
-	const struct kith_chain *chain;
-	const struct kith_signed *log; /* the signer's */
+	const struct kith_signer *signer;
 	bool is_auto, trusts_renewer, prefers_log;
 
 	struct kith_other_log *others; /* owned: the other logs in the signer's directory */

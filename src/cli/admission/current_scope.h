@@ -1,32 +1,19 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/admission/current_scope.h: compares a delegate's file with the delegations of a member. A
- * copy of that file keeps its scope when the parent narrows it, and would sign what the cluster
- * refuses.
+ * cli/admission/current_scope.h: finds what the cluster's delegations leave of a scope. A key's
+ * file does not show that: it keeps its scope after a narrowing, and lacks the limits of an heir.
  */
 #ifndef KITH_CLI_CURRENT_SCOPE_H
 #define KITH_CLI_CURRENT_SCOPE_H
 
-#include "cli/admission/admit.h"
+#include "cli/admission/signer.h"
 
-/* REFUSED: the file allows this host, but kithd has a later scope that does not. Succeeds if no
- * kithd of its cluster answers. */
-enum kith_exit kith_current_scope_check(struct kith_cli *c, const struct kith_authority_file *f,
-					const struct kith_admit *host);
-/* The same for the rights and services of a delegation, such as a ticket. Fewer names or zones
- * leave it usable. */
-enum kith_exit kith_current_scope_check_delegate(struct kith_cli *c,
-						 const struct kith_authority_file *f,
-						 const struct kith_vouching *scope);
-/* Sets the host's until_max_s and hours_max, because an inherited key's file lacks the heir's
- * limits. A host without a name stands for all. */
-enum kith_exit kith_current_scope_limit_dates(struct kith_cli *c,
-					      const struct kith_authority_file *f,
-					      struct kith_admit *host);
-/* Narrows the ticket's dates, names and zone to kithd's later scope, because its hosts choose
- * theirs from them. REFUSED: the ticket asks for other ones. */
-enum kith_exit kith_current_scope_fit_ticket(struct kith_cli *c,
-					     const struct kith_authority_file *f,
-					     struct kith_vouching *ticket);
+/* Narrows the dates, names and zone of *scope to the signer's paths that allow its rights and
+ * services, and have room for a further delegation if it `delegates`. Returns false, and changes
+ * nothing, if no path leaves a name. */
+bool kith_current_scope_fit(const struct kith_signer *s, bool delegates,
+			    struct kith_vouching *scope);
+/* Ends a certificate within the signer's longest path that allows it, if there is one. */
+void kith_current_scope_shorten(const struct kith_signer *s, struct kith_certificate *cert);
 
 #endif

@@ -108,28 +108,6 @@ enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct k
 	return got;
 }
 
-enum kith_exit kith_delivery_check_prefix(struct kith_cli *c, const struct kith_signed *log,
-					  const char *name, const struct kith_listed *m)
-{
-	char id[KITH_ID_TEXT];
-
-	if (strcasecmp(m->cert.name, name) == 0 || strcasecmp(m->id, name) == 0)
-		return KITH_EXIT_YES;
-	for (size_t i = 0; i < log->count; i++) {
-		const struct kith_signed_entry *e = &log->all[i];
-
-		if (e->signed_as != KITH_SIGNED_HOST || strcasecmp(e->cert.name, name) != 0)
-			continue;
-		kith_hex_write(e->id.b, sizeof(e->id.b), id);
-		return kith_cli_fail(
-			c, KITH_EXIT_NO, "not_found", "give the full id of the host that you mean",
-			"kithd lists no member called %s: the signing log has that name for "
-			"%s, and it also begins the id of %s (%s)",
-			name, id, m->cert.name, m->id);
-	}
-	return KITH_EXIT_YES;
-}
-
 static bool have_same_rights(const struct kith_certificate *a, const struct kith_certificate *b)
 {
 	return a->rights == b->rights && strcmp(a->roles, b->roles) == 0;

@@ -48,9 +48,6 @@ enum kith_exit kith_delivery_find(struct kith_cli *c, const char *name, struct k
 /* The same for an answer to kith.member that the caller has. */
 enum kith_exit kith_delivery_read(struct kith_cli *c, struct kith_reply *r, const char *name,
 				  struct kith_listed *m);
-/* NO: `name` found the member as a prefix of its id, but the log has a host of that name. */
-enum kith_exit kith_delivery_check_prefix(struct kith_cli *c, const struct kith_signed *log,
-					  const char *name, const struct kith_listed *m);
 /* Replaces the certificate that is to be delivered. */
 void kith_delivery_set(struct kith_delivery *d, const struct kith_idfile *f);
 enum kith_exit kith_delivery_send(struct kith_cli *c, const struct kith_delivery *d);

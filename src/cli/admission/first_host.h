@@ -3,14 +3,11 @@
 #ifndef KITH_CLI_FIRST_HOST_H
 #define KITH_CLI_FIRST_HOST_H
 
-#include "cli/admission/admit.h"
-#include "cli/admission/signed.h"
+#include "cli/admission/signer.h"
 
 /* Returns whether the host with this name and id starts the cluster, and tells the user if so. If
  * the log is lost and no member answers, a later host looks like the first. Records no failure. */
-bool kith_first_host_decide(struct kith_cli *c, const struct kith_args *a,
-			    const struct kith_authority_file *authority,
-			    const struct kith_signed *log, const char *name,
+bool kith_first_host_decide(struct kith_cli *c, const struct kith_signer *s, const char *name,
 			    const struct kith_mid *id);
 
 #endif

@@ -3,88 +3,52 @@
 
 #include "base/glob.h"
 #include "base/text.h"
-#include "cli/admission/impact.h"
 #include "cli/admission/vouch.h"
-
-/* Members use the delegation that lasts longest, and of those the latest. */
-static void take_newer(struct kith_delegation *newest, const struct kith_delegation *d)
-{
-	if (d->scope.until > newest->scope.until ||
-	    (d->scope.until == newest->scope.until && d->signed_s > newest->signed_s))
-		*newest = *d;
-}
 
 static void take_line(struct kith_delegation *newest, const struct kith_vouching_line *line)
 {
-	struct kith_delegation d = {.signed_s = 0};
-	struct kith_record_head h;
+	struct kith_delegation d;
 
-	if (!kith_vouch_read(line, &d.scope) || kith_record_read(line->bytes, line->len, &h) != 0)
-		return;
-	d.signed_s = h.seq;
-	take_newer(newest, &d);
+	if (kith_delegation_read(line, &d) && kith_delegation_beats(&d, newest))
+		*newest = d;
 }
 
-static void take_listed(struct kith_delegation *newest, const struct kith_impact *x,
+static void take_listed(struct kith_delegation *newest, const struct kith_signer *parent,
 			const struct kith_mid *id)
 {
-	const struct kith_delegation *listed = kith_chain_find(&x->before, &x->before.own, id);
+	const struct kith_delegation *listed =
+		kith_chain_find(&parent->chain, &parent->chain.own, id);
 
-	if (listed != NULL)
-		take_newer(newest, listed);
+	if (listed != NULL && kith_delegation_beats(listed, newest))
+		*newest = *listed;
 }
 
 /* The result's scope.until is 0 if neither the log nor kithd has the delegation. */
-static struct kith_delegation find_newest(const struct kith_impact *x, const struct kith_mid *id)
+static struct kith_delegation find_newest(const struct kith_signer *parent,
+					  const struct kith_mid *id)
 {
-	const struct kith_signed_entry *logged = kith_signed_find(&x->log, id);
+	const struct kith_signed_entry *logged = kith_signed_find(&parent->log, id);
 	struct kith_delegation newest = {.signed_s = 0};
 
 	if (logged != NULL)
 		take_line(&newest, &logged->delegation);
-	take_listed(&newest, x, id);
+	take_listed(&newest, parent, id);
 	return newest;
 }
 
-/* These commands work without a kithd, so only a failure of the system counts. */
-static enum kith_exit open_sources(struct kith_cli *c, const struct kith_authority_file *parent,
-				   struct kith_impact **x)
+void kith_former_delegate(const struct kith_signer *parent, const struct kith_authority_file *file,
+			  struct kith_former *former)
 {
-	enum kith_exit got;
+	struct kith_delegation filed, newest;
 
-	got = kith_impact_open(c, parent, NULL, x);
-	if (got == KITH_EXIT_BUG)
-		return got;
-	memset(&c->failure, 0, sizeof(c->failure));
-	return KITH_EXIT_YES;
-}
-
-enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
-				    const struct kith_authority_file *file,
-				    struct kith_former *former)
-{
-	const struct kith_vouching_line *filed = &file->vouchings[file->vouching_count - 1];
-	struct kith_delegation newest, delivered = {.signed_s = 0};
-	struct kith_record_head h;
-	struct kith_impact *x;
-	struct kith_mid id;
-	const enum kith_exit got = open_sources(c, parent, &x);
-
-	former->newest = kith_vouch_own_scope(file);
-	kith_authority_id(id.b, former->newest.key);
-	if (got == KITH_EXIT_YES) {
-		former->rival = newest = find_newest(x, &id);
-		take_line(&newest, filed);
-		former->newest = newest.scope;
-		take_listed(&delivered, x, &id);
-		take_line(&delivered, filed);
-		former->delivered = delivered.scope;
-		if (kith_record_read(filed->bytes, filed->len, &h) == 0 &&
-		    kith_same_id(&h.owner, &x->before.own))
-			former->rival = newest;
-	}
-	kith_impact_close(x);
-	return got;
+	(void)kith_delegation_read(&file->vouchings[file->vouching_count - 1], &filed);
+	former->rival = find_newest(parent, &filed.id);
+	newest = kith_delegation_beats(&filed, &former->rival) ? filed : former->rival;
+	former->newest = newest.scope;
+	if (kith_same_id(&filed.by, &parent->chain.own))
+		former->rival = newest;
+	take_listed(&filed, parent, &filed.id);
+	former->delivered = filed.scope;
 }
 
 static kith_limit_set widened(const struct kith_vouching *before, const struct kith_vouching *after)
@@ -115,10 +79,10 @@ bool kith_former_is_narrowed(const struct kith_former *former, const struct kith
 }
 
 /* A key of the same kind whose names the new key covers may be the one that the user meant. */
-static bool warn_if_wider(struct kith_cli *c, const struct kith_impact *x,
+static bool warn_if_wider(struct kith_cli *c, const struct kith_signer *parent,
 			  const struct kith_mid *id, const struct kith_vouching *scope)
 {
-	const struct kith_vouching other = find_newest(x, id).scope;
+	const struct kith_vouching other = find_newest(parent, id).scope;
 	const struct kith_limits limits = kith_limits_of_scope(&other);
 	const kith_limit_set lacking = kith_limits_widened(limits, kith_limits_of_scope(scope));
 	char hex[2 * sizeof(id->b) + 1], text[KITH_LIMITS_TEXT];
@@ -134,29 +98,17 @@ static bool warn_if_wider(struct kith_cli *c, const struct kith_impact *x,
 	return true;
 }
 
-static void warn_new(struct kith_cli *c, const struct kith_impact *x,
-		     const struct kith_vouching *scope)
+void kith_former_warn_new(struct kith_cli *c, const struct kith_signer *parent,
+			  const struct kith_vouching *scope)
 {
-	for (size_t i = 0; i < x->before.count; i++)
-		if (!x->before.all[i].is_retired &&
-		    warn_if_wider(c, x, &x->before.all[i].id, scope))
+	for (size_t i = 0; i < parent->chain.count; i++)
+		if (!parent->chain.all[i].is_retired &&
+		    warn_if_wider(c, parent, &parent->chain.all[i].id, scope))
 			return;
-	for (size_t i = 0; i < x->log.count; i++)
-		if (x->log.all[i].kind != KITH_SIGNED_ENDED &&
-		    warn_if_wider(c, x, &x->log.all[i].id, scope))
+	for (size_t i = 0; i < parent->log.count; i++)
+		if (parent->log.all[i].kind != KITH_SIGNED_ENDED &&
+		    warn_if_wider(c, parent, &parent->log.all[i].id, scope))
 			return;
-}
-
-enum kith_exit kith_former_warn_new(struct kith_cli *c, const struct kith_authority_file *parent,
-				    const struct kith_vouching *scope)
-{
-	struct kith_impact *x;
-	const enum kith_exit got = open_sources(c, parent, &x);
-
-	if (got == KITH_EXIT_YES)
-		warn_new(c, x, scope);
-	kith_impact_close(x);
-	return got;
 }
 
 /* --external and --vouches are grants. Omitting a grant withdraws it, which widens nothing. */
@@ -195,10 +147,10 @@ static const struct kith_signed_entry *last_named(const struct kith_signed *log,
 	return last;
 }
 
-static void read_renewer(struct kith_cli *c, const struct kith_impact *x,
+static void read_renewer(struct kith_cli *c, const struct kith_signer *parent,
 			 const struct kith_signed_entry *e, struct kith_vouching *former)
 {
-	const struct kith_delegation newest = find_newest(x, &e->id);
+	const struct kith_delegation newest = find_newest(parent, &e->id);
 
 	if (newest.scope.until != 0) {
 		*former = newest.scope;
@@ -216,19 +168,19 @@ static void read_renewer(struct kith_cli *c, const struct kith_impact *x,
 
 /* A member lists a renewer once it is installed. Until then, its namesake's limits are in effect.
  */
-static void keep_installed_limits(const struct kith_impact *x, const char *name,
+static void keep_installed_limits(const struct kith_signer *parent, const char *name,
 				  struct kith_vouching *former)
 {
 	const struct kith_args no_options = {.given_count = 0};
 	const struct kith_delegation *installed = NULL;
 	size_t number = 0;
 
-	for (size_t i = 0; i < x->before.count; i++) {
-		const struct kith_delegation *d = &x->before.all[i];
-		const struct kith_signed_entry *e = kith_signed_find(&x->log, &d->id);
+	for (size_t i = 0; i < parent->chain.count; i++) {
+		const struct kith_delegation *d = &parent->chain.all[i];
+		const struct kith_signed_entry *e = kith_signed_find(&parent->log, &d->id);
 
 		if (e == NULL || e->signed_as != KITH_SIGNED_RENEWER || e->number < number ||
-		    !kith_same_id(&d->by, &x->before.own) || strcmp(e->cert.name, name) != 0)
+		    !kith_same_id(&d->by, &parent->chain.own) || strcmp(e->cert.name, name) != 0)
 			continue;
 		installed = d;
 		number = e->number;
@@ -237,26 +189,20 @@ static void keep_installed_limits(const struct kith_impact *x, const char *name,
 		keep_limits(&no_options, &installed->scope, former);
 }
 
-enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,
-				   const char *name, const struct kith_mid *id,
-				   struct kith_vouching *former)
+void kith_former_renewer(struct kith_cli *c, const struct kith_signer *parent, const char *name,
+			 const struct kith_mid *id, struct kith_vouching *former)
 {
-	const struct kith_signed_entry *e = NULL;
-	struct kith_impact *x;
-	const enum kith_exit got = open_sources(c, parent, &x);
+	const struct kith_signed_entry *e =
+		name != NULL ? last_named(&parent->log, KITH_SIGNED_RENEWER, name) : NULL;
 
-	if (got == KITH_EXIT_YES && name != NULL)
-		e = last_named(&x->log, KITH_SIGNED_RENEWER, name);
-	if (got == KITH_EXIT_YES && e == NULL && id != NULL)
-		e = kith_signed_find(&x->log, id);
+	if (e == NULL && id != NULL)
+		e = kith_signed_find(&parent->log, id);
 	if (e != NULL)
-		read_renewer(c, x, e, former);
-	else if (got == KITH_EXIT_YES)
-		warn_new(c, x, former);
+		read_renewer(c, parent, e, former);
+	else
+		kith_former_warn_new(c, parent, former);
 	if (e != NULL && name != NULL)
-		keep_installed_limits(x, name, former);
-	kith_impact_close(x);
-	return got;
+		keep_installed_limits(parent, name, former);
 }
 
 enum kith_exit kith_former_check_delivered(struct kith_cli *c, const struct kith_args *a,

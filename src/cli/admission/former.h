@@ -4,7 +4,7 @@
 #define KITH_CLI_FORMER_H
 
 #include "cli/admission/limits.h"
-#include "cli/admission/chain.h"
+#include "cli/admission/signer.h"
 
 /* The delegations of a delegate or pool: in its file, the parent's signing log, or a kithd. */
 struct kith_former {
@@ -15,9 +15,8 @@ struct kith_former {
 	struct kith_delegation rival;
 };
 
-enum kith_exit kith_former_delegate(struct kith_cli *c, const struct kith_authority_file *parent,
-				    const struct kith_authority_file *file,
-				    struct kith_former *former);
+void kith_former_delegate(const struct kith_signer *parent, const struct kith_authority_file *file,
+			  struct kith_former *former);
 /* Refuses if the options in `asked` leave a limit open that only the log has widened. */
 enum kith_exit kith_former_check_delivered(struct kith_cli *c, const struct kith_args *a,
 					   const char *path, const struct kith_former *former,
@@ -30,12 +29,11 @@ bool kith_former_is_narrowed(const struct kith_former *former, const struct kith
 /* Finds the newest scope of the last renewer with this name, or else with this id; each may be
  * NULL. The limits of the last namesake that kithd lists count too. *former comes in with the new
  * scope, and keeps the limits that no source records. */
-enum kith_exit kith_former_renewer(struct kith_cli *c, const struct kith_authority_file *parent,
-				   const char *name, const struct kith_mid *id,
-				   struct kith_vouching *former);
+void kith_former_renewer(struct kith_cli *c, const struct kith_signer *parent, const char *name,
+			 const struct kith_mid *id, struct kith_vouching *former);
 /* Warns if a new key is a wider twin of an existing one, whose file may only be elsewhere. */
-enum kith_exit kith_former_warn_new(struct kith_cli *c, const struct kith_authority_file *parent,
-				    const struct kith_vouching *scope);
+void kith_former_warn_new(struct kith_cli *c, const struct kith_signer *parent,
+			  const struct kith_vouching *scope);
 /* Gives *scope each former limit that no option replaces, unless --reset-scope is given. */
 void kith_former_keep(struct kith_cli *c, const struct kith_args *a, const char *name,
 		      const struct kith_vouching *former, struct kith_vouching *scope);

@@ -2,7 +2,6 @@
 #include "cli/admission/impact.h"
 
 #include "base/text.h"
-#include "cli/admission/vouch.h"
 #include "cli/rpc/pages.h"
 
 #include <errno.h>
@@ -11,46 +10,27 @@
 
 enum { NAMES_IN_MESSAGE = 5 };
 
-enum kith_exit kith_impact_open(struct kith_cli *c, const struct kith_authority_file *signer,
-				const char *by, struct kith_impact **out)
+void kith_impact_init(struct kith_impact *x, const struct kith_signer *signer)
 {
-	struct kith_impact *x = calloc(1, sizeof(*x));
-	enum kith_exit got, asked;
-
-	*out = x;
-	if (x == NULL)
-		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the authorities");
-	kith_reply_init(&x->known);
-	got = kith_signed_read(c, signer, &x->log);
-	if (got != KITH_EXIT_YES)
-		return got;
-	asked = kith_vouch_ask(c, by, &x->known);
-	got = kith_chain_read(c, signer, &x->known, &x->before);
-	x->after = x->before;
-	return got != KITH_EXIT_YES ? got : asked;
+	*x = (struct kith_impact){.signer = signer, .after = signer->chain};
 }
 
-void kith_impact_close(struct kith_impact *x)
+void kith_impact_fini(struct kith_impact *x)
 {
-	if (x == NULL)
-		return;
-	kith_reply_fini(&x->known);
-	kith_signed_fini(&x->log);
 	free(x->hits);
-	free(x);
 }
 
 static bool is_hit(const struct kith_impact *x, const struct kith_certificate *cert)
 {
-	return !kith_chain_allows(&x->after, cert) && kith_chain_allows(&x->before, cert);
+	return !kith_chain_allows(&x->after, cert) && kith_chain_allows(&x->signer->chain, cert);
 }
 
 /* kithd does not keep the certificate that a pending one replaces. Any authority whose scope has
  * the host's name and zone may have signed it, with the fewest or the most rights. */
 static bool may_former_be_hit(const struct kith_impact *x, const struct kith_certificate *listed)
 {
-	for (size_t i = 0; i < x->before.count; i++) {
-		const struct kith_delegation *d = &x->before.all[i];
+	for (size_t i = 0; i < x->signer->chain.count; i++) {
+		const struct kith_delegation *d = &x->signer->chain.all[i];
 		struct kith_certificate former = *listed;
 
 		memcpy(former.issuer, d->id.b, sizeof(former.issuer));
@@ -104,7 +84,7 @@ static enum kith_exit examine(struct kith_cli *c, struct kith_impact *x, const c
 static void examine_unlisted(struct kith_impact *x, const struct kith_signed_entry *entry,
 			     const struct kith_mid *issuer)
 {
-	const struct kith_signed_entry *by_signer = kith_signed_find(&x->log, &entry->id);
+	const struct kith_signed_entry *by_signer = kith_signed_find(&x->signer->log, &entry->id);
 	struct kith_certificate cert = entry->cert;
 
 	memcpy(cert.issuer, issuer->b, sizeof(cert.issuer));
@@ -127,8 +107,8 @@ enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
 	struct kith_pages p = {.all = NULL};
 	size_t room = log->count + 1;
 	struct kith_value member;
-	enum kith_exit got =
-		x->known.is_complete ? kith_pages_fetch(c, NULL, &members, &p) : KITH_EXIT_YES;
+	enum kith_exit got = x->signer->known.is_complete ? kith_pages_fetch(c, NULL, &members, &p)
+							  : KITH_EXIT_YES;
 
 	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
 		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
@@ -193,7 +173,7 @@ void kith_impact_write(const struct kith_impact *x, struct kith_answer *an)
 	char id[KITH_ID_TEXT];
 
 	kith_write_key_array(&an->w, "expelled");
-	for (size_t i = 0; x != NULL && i < x->count; i++) {
+	for (size_t i = 0; i < x->count; i++) {
 		kith_hex_write(x->hits[i].id.b, sizeof(x->hits[i].id.b), id);
 		kith_write_map(&an->w);
 		kith_write_key_text(&an->w, "name", x->hits[i].name);

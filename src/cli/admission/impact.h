@@ -2,12 +2,12 @@
 /*
  * cli/admission/impact.h: finds the hosts that a change of the delegations would expel.
  *
- *	kith_impact_open() -> change `after` -> kith_impact_find() -> kith_impact_check() -> sign
+ *	kith_impact_init() -> change `after` -> kith_impact_find() -> kith_impact_check() -> sign
  */
 #ifndef KITH_CLI_IMPACT_H
 #define KITH_CLI_IMPACT_H
 
-#include "cli/admission/chain.h"
+#include "cli/admission/signer.h"
 #include "cli/common/answer.h"
 
 struct kith_hit {
@@ -18,19 +18,16 @@ struct kith_hit {
 };
 
 struct kith_impact {
-	struct kith_reply known; /* kith.authorities; empty without a daemon */
-	bool lacks_members;	 /* kithd is not ready, so `hits` may be incomplete */
-	struct kith_signed log;	 /* the signer's */
-	struct kith_chain before, after;
+	const struct kith_signer *signer; /* borrowed; its chain is the one before the change */
+	struct kith_chain after;
+	bool lacks_members;    /* kithd is not ready, so `hits` may be incomplete */
 	struct kith_hit *hits; /* owned */
 	size_t count;
 };
 
-/* Sets *out, which is to be closed even after a failure. `by` is as for kith_vouch_ask().
- * UNREACHABLE leaves *out usable, with the file's own delegations. */
-enum kith_exit kith_impact_open(struct kith_cli *c, const struct kith_authority_file *signer,
-				const char *by, struct kith_impact **out);
-void kith_impact_close(struct kith_impact *x);
+void kith_impact_init(struct kith_impact *x, const struct kith_signer *signer);
+/* Also takes a zeroed *x. */
+void kith_impact_fini(struct kith_impact *x);
 /* Examines every listed member, and the unlisted hosts in the signing log of `issuer`. */
 enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
 				const struct kith_signed *log, const struct kith_mid *issuer);

@@ -149,21 +149,24 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 
 /* --- finding a host -------------------------------------------------------------------------- */
 
-bool kith_issued_mentions(const struct kith_authority_file *authority, const struct kith_admit *m)
+bool kith_issued_mentions(const struct kith_authority_file *authority, const struct kith_mid *own,
+			  const struct kith_admit *m)
 {
-	char path[KITH_ISSUED_PATH_MAX], name[KITH_NAME_MAX + 3], id[2 * 16 + 1];
+	char path[KITH_ISSUED_PATH_MAX], name[KITH_NAME_MAX + 3], id[2 * 16 + 1], own_id[2 * 16 + 1];
 	struct kith_log_file f;
 	struct kith_mid mid;
 	bool is_there = false;
 
-	snprintf(name, sizeof(name), "\t%s\t", m->name);
+	kith_hex_write(own->b, sizeof(own->b), own_id);
+	snprintf(name, sizeof(name), "\t%s\t", m->name != NULL ? m->name : own_id);
 	kith_mid_make(&mid, m->identity);
 	kith_hex_write(mid.b, sizeof(mid.b), id);
 	if (!kith_issued_path(authority, path))
 		return false;
 	if (kith_log_file_open(&f, path, false))
 		while (!is_there && kith_log_file_next(&f))
-			is_there = strstr(f.line, name) != NULL || strstr(f.line, id) != NULL;
+			is_there = strstr(f.line, name) != NULL || strstr(f.line, id) != NULL ||
+				   strstr(f.line, own_id) != NULL;
 	kith_log_file_close(&f);
 	return is_there || f.error != 0;
 }

@@ -43,8 +43,10 @@ enum kith_exit kith_issued_read(struct kith_cli *c, const struct kith_authority_
 				void (*fn)(void *ctx, char *const words[KITH_ISSUED_WORDS]),
 				void *ctx);
 
-/* Returns whether the log may have this name or id. It verifies nothing, so it is fast. */
-bool kith_issued_mentions(const struct kith_authority_file *authority, const struct kith_admit *m);
+/* Returns whether the log may have the id `own`, or the host's name or id. It verifies nothing, so it is
+ * fast. A host without a name stands for none. */
+bool kith_issued_mentions(const struct kith_authority_file *authority, const struct kith_mid *own,
+			  const struct kith_admit *m);
 
 /* Rebuilds the last certificate that the authority signed for a name or id, without serial and expiry.
  * `key` (or NULL) supplies the public key for an entry of an older release. NO: none, or it is revoked.

@@ -42,6 +42,15 @@ enum kith_exit kith_admit_key(struct kith_cli *c, uint8_t key[KITH_KEY_LEN])
 	return KITH_EXIT_YES;
 }
 
+void kith_key_id(const uint8_t key[KITH_KEY_LEN], char out[KITH_KEY_ID_TEXT])
+{
+	const struct kith_bytes part = {key, KITH_KEY_LEN};
+	uint8_t id[KITH_KEY_ID_LEN];
+
+	kith_hash(id, sizeof(id), KITH_LABEL_GATE_HINT, NULL, 0, &part, 1);
+	kith_hex_write(id, sizeof(id), out);
+}
+
 enum kith_exit kith_admit_identity(struct kith_cli *c, const uint8_t seed[KITH_KEY_LEN],
 				   uint8_t public_key[KITH_KEY_LEN], struct kith_mid *mid)
 {

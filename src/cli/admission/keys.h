@@ -7,12 +7,18 @@
 #include "files/authority.h"
 #include "seal/identity.h"
 
+#include <kith/broadcast.h>
+
+enum { KITH_KEY_ID_TEXT = 2 * KITH_KEY_ID_LEN + 1 };
+
 /* Keeps keys out of core dumps and from debuggers. Call it before a key is read or created. */
 void kith_admit_forbid_dumps(void);
 /* Readies libsodium. */
 enum kith_exit kith_admit_start(struct kith_cli *c);
 /* 32 fresh bytes. */
 enum kith_exit kith_admit_key(struct kith_cli *c, uint8_t key[KITH_KEY_LEN]);
+/* Writes the id that kith key list prints. It reveals nothing of the key. */
+void kith_key_id(const uint8_t key[KITH_KEY_LEN], char out[KITH_KEY_ID_TEXT]);
 /* Public key and member id of a seed. */
 enum kith_exit kith_admit_identity(struct kith_cli *c, const uint8_t seed[KITH_KEY_LEN],
 				   uint8_t public_key[KITH_KEY_LEN], struct kith_mid *mid);

@@ -22,7 +22,7 @@ enum { IDENTITIES_MAX = 32 };
 
 struct search {
 	struct kith_cli *c;
-	const struct kith_impact *x;
+	const struct kith_signer *signer;
 	const char *name;
 	struct kith_mid ids[IDENTITIES_MAX];
 	size_t count;
@@ -32,7 +32,7 @@ struct search {
 static void add_identity(struct search *s, const struct kith_mid *id, const char *source,
 			 const char *date)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&s->x->log, id);
+	const struct kith_signed_entry *e = kith_signed_find(&s->signer->log, id);
 	char hex[KITH_ID_TEXT];
 
 	if (s->count == IDENTITIES_MAX ||
@@ -65,7 +65,7 @@ static void search_log(struct search *s, const struct kith_signed *log, const ch
 /* A log does not name its author, so this tries each pool below the signer. */
 static enum kith_exit search_pool_log(struct search *s, struct kith_authority_file *file)
 {
-	const struct kith_chain *chain = &s->x->before;
+	const struct kith_chain *chain = &s->signer->chain;
 	struct kith_cli quiet = *s->c;
 
 	quiet.quiet = true;
@@ -151,21 +151,20 @@ static enum kith_exit suggest(const struct search *s)
 
 /* A revoked identity counts too. A repeated command then sends the revocation again, and cannot
  * expel the host's replacement. */
-enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_authority_file *signer,
-			      const struct kith_impact *x, const char *name, struct kith_mid *id,
-			      bool *is_logged)
+enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_signer *signer,
+			      const char *name, struct kith_mid *id, bool *is_logged)
 {
 	const struct kith_failure unknown = c->failure;
-	struct search s = {.c = c, .x = x, .name = name};
+	struct search s = {.c = c, .signer = signer, .name = name};
 	char path[KITH_ISSUED_PATH_MAX];
 	enum kith_exit got;
 
 	memset(&c->failure, 0, sizeof(c->failure));
-	search_log(&s, &x->log, "the signing log");
-	(void)kith_issued_path(signer, path);
-	got = search_directory(&s, signer->cluster, dirname(path));
+	search_log(&s, &signer->log, "the signing log");
+	(void)kith_issued_path(signer->file, path);
+	got = search_directory(&s, signer->file->cluster, dirname(path));
 	if (got == KITH_EXIT_YES && kith_renewer_directory(c, path))
-		got = search_directory(&s, signer->cluster, path);
+		got = search_directory(&s, signer->file->cluster, path);
 	if (got != KITH_EXIT_YES)
 		return got;
 	*is_logged = s.count > 0;
@@ -176,8 +175,8 @@ enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_authority_fi
 				     "give the full id; see kith issued and kith history",
 				     "several identities have had the name %s", name);
 	if (s.count == 1)
-		return *is_logged || kith_signed_find(&x->log, id) != NULL ? KITH_EXIT_YES
-									   : suggest(&s);
+		return *is_logged || kith_signed_find(&signer->log, id) != NULL ? KITH_EXIT_YES
+										: suggest(&s);
 	c->failure = unknown;
 	return KITH_EXIT_NO;
 }
@@ -250,32 +249,32 @@ static void advise_identity(struct kith_cli *c, const struct kith_signed_entry *
 		     e->cert.name, kith_admit_date((uint32_t)(e->cert.serial / 1000), date), hex);
 }
 
-void kith_loss_advise(struct kith_cli *c, const struct kith_impact *x, const struct kith_mid *id,
-		      const struct kith_certificate *cert)
+void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
+		      const struct kith_mid *id, const struct kith_certificate *cert)
 {
-	const struct kith_signed_entry *logged = kith_signed_find(&x->log, id);
+	const struct kith_signed_entry *logged = kith_signed_find(&signer->log, id);
 	const char *host = logged != NULL ? logged->cert.name : cert->name;
 	char hex[KITH_ID_TEXT];
 
-	for (size_t i = 0; i < x->log.count; i++) { /* kithd may lack or conceal these */
-		const struct kith_signed_entry *e = &x->log.all[i];
+	for (size_t i = 0; i < signer->log.count; i++) { /* kithd may lack or conceal these */
+		const struct kith_signed_entry *e = &signer->log.all[i];
 
 		if (e == logged || (int64_t)e->cert.not_after < (int64_t)time(NULL))
 			continue;
 		if (e->kind == KITH_SIGNED_RENEWER)
-			advise_renewer(c, &x->log, &e->id, host);
+			advise_renewer(c, &signer->log, &e->id, host);
 		else if (e->kind == KITH_SIGNED_HOST && strcasecmp(e->cert.name, host) == 0)
 			advise_identity(c, e);
 	}
-	for (size_t i = 0; i < x->before.count; i++) {
-		const struct kith_delegation *d = &x->before.all[i];
-		const struct kith_signed_entry *e = kith_signed_find(&x->log, &d->id);
+	for (size_t i = 0; i < signer->chain.count; i++) {
+		const struct kith_delegation *d = &signer->chain.all[i];
+		const struct kith_signed_entry *e = kith_signed_find(&signer->log, &d->id);
 
-		if (!is_first_in_force(&x->before, d))
+		if (!is_first_in_force(&signer->chain, d))
 			continue;
 		kith_hex_write(d->id.b, sizeof(d->id.b), hex);
 		if (d->scope.flags == 0 && (e == NULL || e->kind == KITH_SIGNED_DELEGATION))
-			advise_renewer(c, &x->log, &d->id, host);
+			advise_renewer(c, &signer->log, &d->id, host);
 		else if (d->scope.flags == KITH_VOUCH_POOL)
 			kith_cli_say(c,
 				     "If it held the pool for %s, or a valid ticket of that pool, "

@@ -4,16 +4,15 @@
 #ifndef KITH_CLI_LOSS_H
 #define KITH_CLI_LOSS_H
 
-#include "cli/admission/impact.h"
+#include "cli/admission/signer.h"
 
 /* Finds the only identity with this name in the logs of the signer and its pools, and then clears
  * c->failure. NO: no log has one. USAGE: there are several, which this lists. *is_logged is false
  * if the logs have only its revocation. */
-enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_authority_file *signer,
-			      const struct kith_impact *x, const char *name, struct kith_mid *id,
-			      bool *is_logged);
+enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_signer *signer,
+			      const char *name, struct kith_mid *id, bool *is_logged);
 /* Prints each secret with its cure. `cert` is zeroed for a host that kithd does not list. */
-void kith_loss_advise(struct kith_cli *c, const struct kith_impact *x, const struct kith_mid *id,
-		      const struct kith_certificate *cert);
+void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
+		      const struct kith_mid *id, const struct kith_certificate *cert);
 
 #endif

@@ -2,8 +2,7 @@
 #include "cli/admission/remote.h"
 
 #include "base/text.h"
-#include "cli/admission/chain.h"
-#include "cli/admission/current_scope.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/first_host.h"
 #include "cli/admission/former.h"
 #include "cli/admission/renewer_new.h"
@@ -21,15 +20,13 @@ enum { STEP_MS = 60000 };
 
 struct admission {
 	struct kith_cli *c;
-	const struct kith_args *args;
-	const struct kith_authority_file *authority;
+	struct kith_signer *signer;
 	struct kith_admit *m;
 	struct kith_ssh ssh;
 	struct kith_scripted_host described; /* only if ssh.is_scripted */
 	struct kith_ask request;
 	struct kith_reply reply; /* to the last step */
-	struct kith_signed log;
-	struct kith_chain chain;
+	struct kith_chain chain; /* only the delegations of the file and the host */
 	struct kith_listed host; /* its id, and the certificate that it had; len is 0 without one */
 	struct kith_idfile file; /* with its certificate, and the authority's keys and seeds */
 	kith_limit_set widened;
@@ -102,11 +99,11 @@ static enum kith_exit accept_identity(struct admission *x, bool is_proven, const
 		return kith_cli_fail(x->c, KITH_EXIT_REFUSED, "unverified",
 				     "check the destination, and that it runs this release",
 				     "%s did not prove that it holds its key", x->ssh.login);
-	if (*cluster != '\0' && strcmp(cluster, x->authority->cluster) != 0)
+	if (*cluster != '\0' && strcmp(cluster, x->signer->file->cluster) != 0)
 		return kith_cli_fail(x->c, KITH_EXIT_REFUSED, "exists",
 				     "check the destination and --authority",
 				     "%s is a member of another cluster than %s", x->ssh.login,
-				     x->authority->cluster);
+				     x->signer->file->cluster);
 	kith_mid_make(&x->host.mid, x->m->identity);
 	kith_hex_write(x->host.mid.b, sizeof(x->host.mid.b), x->host.id);
 	return KITH_EXIT_YES;
@@ -140,7 +137,7 @@ static enum kith_exit read_certificate(struct admission *x)
 	struct kith_vouching_line line;
 	struct kith_value value;
 
-	if (kith_chain_read(x->c, x->authority, &none, &x->chain) != KITH_EXIT_YES)
+	if (kith_chain_read(x->c, x->signer->file, &none, &x->chain) != KITH_EXIT_YES)
 		return x->c->failure.exit;
 	for (int i = 0; i < KITH_VOUCHINGS_MAX && kith_value_next(&walk, &value); i++) {
 		line.len = copy_bytes(value, line.bytes, sizeof(line.bytes));
@@ -153,21 +150,20 @@ static enum kith_exit read_certificate(struct admission *x)
 		host->len = 0;
 	x->is_member =
 		host->len > 0 && kith_chain_verify(&unreported, &x->chain, host) == KITH_EXIT_YES;
-	return KITH_EXIT_YES;
+	if (host->len == 0 || kith_signer_reaches_cluster(x->signer))
+		return KITH_EXIT_YES;
+	return kith_signer_ask(x->c, x->signer, false); /* the host's kithd may be the only one */
 }
 
 /* A host can claim to be no member, so it must not get a new name or life for a logged key. */
 static enum kith_exit check_identity(struct admission *x)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&x->log, &x->host.mid);
+	const struct kith_signed_entry *e = kith_signed_find(&x->signer->log, &x->host.mid);
 	const char *name = x->host.len > 0 ? x->host.cert.name : x->m->name;
 
-	if (e != NULL && e->kind != KITH_SIGNED_HOST)
-		return kith_cli_fail(
-			x->c, KITH_EXIT_REFUSED, "revoked",
-			"check the destination; to admit it as a new member, stop its kithd "
-			"and empty its state directory",
-			"%s has a revoked identity", x->ssh.login);
+	if (kith_gate_check_host(x->c, x->signer, x->m, x->host.len > 0 ? &x->host.cert : NULL) !=
+	    KITH_EXIT_YES)
+		return x->c->failure.exit;
 	if (e != NULL)
 		name = e->cert.name;
 	if (strcmp(name, x->m->name) != 0)
@@ -196,56 +192,35 @@ static const char *find_defect(const struct admission *x)
 	if (x->may_reissue && memcmp(cert->issuer, x->chain.own.b, sizeof(cert->issuer)) != 0)
 		return "has another signer";
 	/* Renewals follow the log, also after a change that never reached the host. */
-	if (x->may_reissue && kith_signed_has_other_options(&x->log, &x->host.mid, x->m))
+	if (x->may_reissue && kith_signed_has_other_options(&x->signer->log, &x->host.mid, x->m))
 		return "has other options in the signing log";
 	return NULL;
 }
 
 static bool is_first_host(const struct admission *x)
 {
-	return !x->is_member && kith_first_host_decide(x->c, x->args, x->authority, &x->log,
-						       x->m->name, &x->host.mid);
-}
-
-/* The file of a retired authority often stays beside its heir's, and would expel the host. */
-static enum kith_exit check_authority(struct admission *x)
-{
-	const struct kith_signed_entry *e;
-	struct kith_mid id;
-
-	if (kith_admit_authority_id(x->c, x->authority, &id) != KITH_EXIT_YES)
-		return x->c->failure.exit;
-	e = kith_signed_find(&x->log, &id);
-	if ((e != NULL && e->kind == KITH_SIGNED_ENDED) ||
-	    (x->host.len > 0 && kith_vouch_is_retired(x->c, &id)))
-		return kith_vouch_refuse_retired(x->c, &id);
-	if (x->host.len == 0 || kith_current_scope_check(x->c, x->authority, x->m) != KITH_EXIT_YES)
-		return x->c->failure.exit;
-	return kith_current_scope_limit_dates(x->c, x->authority, x->m);
+	return !x->is_member && kith_first_host_decide(x->c, x->signer, x->m->name, &x->host.mid);
 }
 
 static enum kith_exit install_certificate(struct admission *x)
 {
 	const struct kith_certificate *old = &x->host.cert;
 	struct kith_certificate new;
-	uint32_t not_after;
 	enum kith_exit got;
 
-	if (x->authority->seed_count == 0 && !x->is_member)
+	if (x->signer->file->seed_count == 0 && !x->is_member)
 		return kith_cli_fail(
 			x->c, KITH_EXIT_USAGE, "usage", "add --seed ADDR",
 			"the authority file lists no seed, so %s could not find the cluster",
 			x->m->name);
-	if (check_authority(x) != KITH_EXIT_YES)
-		return x->c->failure.exit;
 	if (x->is_member && kith_chain_is_own(&x->chain, old) &&
 	    old->serial / 1000 > (uint64_t)time(NULL))
 		x->m->serial = old->serial + 1; /* it was signed by a clock that was ahead */
-	got = kith_admit_member(x->c, x->authority, x->m, &x->file, &not_after);
+	got = kith_gate_certify(x->c, x->signer, x->m, !x->is_member, &x->file);
 	if (got != KITH_EXIT_YES)
 		return got;
 	new = kith_admit_certificate(&x->file);
-	x->widened = kith_former_warn_host(x->c, &x->log, &x->file);
+	x->widened = kith_former_warn_host(x->c, &x->signer->log, &x->file);
 	if (x->host.len > 0 &&
 	    (kith_limits_widened(kith_limits_of_host(old), kith_limits_of_host(&new)) &
 	     ~x->widened) != 0)
@@ -265,13 +240,30 @@ static enum kith_exit install_certificate(struct admission *x)
 	return got;
 }
 
+static enum kith_exit check_issuer(struct admission *x, const struct kith_certificate *cert)
+{
+	char hex[KITH_ID_TEXT];
+	struct kith_mid id;
+
+	memcpy(id.b, cert->issuer, sizeof(id.b));
+	kith_hex_write(id.b, sizeof(id.b), hex);
+	if (kith_reply_bool(kith_vouch_find(&x->signer->known, &id), "retired", false))
+		return kith_cli_fail(
+			x->c, KITH_EXIT_REFUSED, "retired",
+			"repeat this command with --reissue and a current authority file",
+			"no peer accepts %s, because its signer %s is retired", x->m->name, hex);
+	return KITH_EXIT_YES;
+}
+
 static enum kith_exit mend_certificate(struct admission *x)
 {
 	const struct kith_certificate *cert = &x->host.cert;
 	const char *defect = find_defect(x);
 
+	if (defect == NULL && check_issuer(x, cert) != KITH_EXIT_YES)
+		return x->c->failure.exit; /* the later steps send the cluster keys */
 	if (defect == NULL)
-		return kith_admit_file(x->c, x->authority,
+		return kith_admit_file(x->c, x->signer->file,
 				       (struct kith_bytes){x->host.bytes, x->host.len}, &x->file);
 	if (x->host.len == 0 || x->may_reissue)
 		return install_certificate(x);
@@ -312,16 +304,17 @@ static enum kith_exit mend_keys_and_seeds(struct admission *x)
 /* A move replaces the authorities of the identity file, but not those of the configuration. */
 static void warn_of_other_anchors(struct admission *x)
 {
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(x->reply.root, "authorities"));
+	struct kith_reply *known = &x->signer->known;
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(known->root, "authorities"));
 	struct kith_value listed;
 	struct kith_mid id;
 
 	while (kith_value_next(&walk, &listed)) {
-		const char *hex = kith_reply_text(&x->reply, listed, "id", "");
+		const char *hex = kith_reply_text(known, listed, "id", "");
 
-		if (strcmp(kith_reply_text(&x->reply, listed, "kind", ""), "configured") == 0 &&
-		    !kith_reply_bool(listed, "retired", false) && strlen(hex) == 2 * sizeof(id.b) &&
-		    kith_hex_read(hex, id.b, sizeof(id.b)) == 0 &&
+		if (strcmp(kith_reply_text(known, listed, "kind", ""), "configured") == 0 &&
+		    !kith_reply_bool(listed, "retired", false) &&
+		    kith_vouch_read_id(listed, "id", &id) &&
 		    !kith_chain_is_above(&x->chain, NULL, &id))
 			fprintf(x->c->err,
 				"kith: warning: %s still trusts authority %s\n"
@@ -336,23 +329,18 @@ static void warn_of_other_anchors(struct admission *x)
  * if the heir has taken the signer over, and then narrowed its scope. */
 static enum kith_exit check_signer(struct admission *x)
 {
-	const struct kith_certificate cert = kith_admit_certificate(&x->file);
-	char id[KITH_ID_TEXT];
+	struct kith_certificate cert = kith_admit_certificate(&x->file);
 
-	kith_hex_write(cert.issuer, sizeof(cert.issuer), id);
-	kith_reply_fini(&x->reply);
-	if (kith_vouch_ask(x->c, NULL, &x->reply) != KITH_EXIT_YES)
+	x->signer->needs_all_revocations = false;
+	if (kith_signer_ask(x->c, x->signer, true) != KITH_EXIT_YES)
 		return x->c->failure.exit;
 	if (x->host.len > 0 && !x->is_member)
 		warn_of_other_anchors(x);
-	if (kith_reply_bool(kith_vouch_find(&x->reply, id), "retired", false))
-		return kith_cli_fail(
-			x->c, KITH_EXIT_REFUSED, "retired",
-			"repeat this command with --reissue and a current authority file",
-			"no peer accepts %s, because its signer %s is retired", x->m->name, id);
-	if (memcmp(cert.issuer, x->chain.own.b, sizeof(cert.issuer)) != 0)
-		return KITH_EXIT_YES;
-	return kith_current_scope_check(x->c, x->authority, x->m);
+	if (check_issuer(x, &cert) != KITH_EXIT_YES ||
+	    memcmp(cert.issuer, x->chain.own.b, sizeof(cert.issuer)) != 0)
+		return x->c->failure.exit;
+	cert.not_after = 0; /* a renewal may have replaced the dates */
+	return kith_gate_check_scope(x->c, x->signer, &cert);
 }
 
 static enum kith_exit warn_of_namesakes(struct admission *x)
@@ -384,11 +372,11 @@ static enum kith_exit install_renewer(struct admission *x, const struct kith_mid
 		.options = &no_options, .name = x->m->name, .replaces = former};
 	char text[KITH_IDFILE_TEXT_MAX];
 	struct kith_authority_file f;
-	enum kith_exit got = kith_vouch_scope(x->c, &no_options, x->authority,
+	enum kith_exit got = kith_vouch_scope(x->c, &no_options, x->signer->file,
 					      KITH_ADMIT_DAYS_MAX * INT64_C(86400), &renewer.scope);
 
 	if (got == KITH_EXIT_YES)
-		got = kith_renewer_sign(x->c, x->authority, &renewer, &f);
+		got = kith_renewer_sign(x->c, x->signer, &renewer, &f);
 	x->widened |= renewer.widened;
 	if (got == KITH_EXIT_YES) {
 		(void)kith_authority_print(&f, text);
@@ -407,13 +395,14 @@ static enum kith_exit install_renewer(struct admission *x, const struct kith_mid
 
 static bool is_in_force(const struct admission *x, const struct kith_mid *id)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&x->log, id);
+	const struct kith_signed_entry *e = kith_signed_find(&x->signer->log, id);
+	const struct kith_chain *chain = &x->signer->chain;
 	bool is_current = false;
 
-	for (size_t i = 0; i < x->chain.count; i++)
-		is_current |= kith_same_id(&x->chain.all[i].id, id) &&
-			      (int64_t)x->chain.all[i].scope.until > (int64_t)time(NULL);
-	return is_current && kith_chain_is_above(&x->chain, NULL, id) &&
+	for (size_t i = 0; i < chain->count; i++)
+		is_current |= kith_same_id(&chain->all[i].id, id) &&
+			      (int64_t)chain->all[i].scope.until > (int64_t)time(NULL);
+	return is_current && kith_chain_is_above(chain, NULL, id) &&
 	       (e == NULL || e->kind != KITH_SIGNED_ENDED);
 }
 
@@ -428,9 +417,7 @@ static enum kith_exit mend_renewer(struct admission *x)
 	if (!read_exactly(x, "id", id.b, sizeof(id.b)))
 		return x->wants_renewer ? install_renewer(x, NULL) : KITH_EXIT_YES;
 	is_orphaned = kith_reply_bool(x->reply.root, "orphaned", false);
-	kith_reply_fini(&x->reply);
-	if (kith_vouch_ask(x->c, NULL, &x->reply) != KITH_EXIT_YES ||
-	    kith_chain_read(x->c, x->authority, &x->reply, &x->chain) != KITH_EXIT_YES)
+	if (kith_signer_ask(x->c, x->signer, true) != KITH_EXIT_YES)
 		return x->c->failure.exit;
 	if (is_orphaned || !is_in_force(x, &id)) {
 		if (x->wants_renewer)
@@ -439,7 +426,8 @@ static enum kith_exit mend_renewer(struct admission *x)
 			"kith: warning: the cluster does not accept the renewer on %s; add "
 			"--renewer to replace it\n",
 			x->m->name);
-	} else if (x->wants_renewer && kith_chain_find(&x->chain, &x->chain.own, &id) == NULL) {
+	} else if (x->wants_renewer &&
+		   kith_chain_find(&x->signer->chain, &x->chain.own, &id) == NULL) {
 		fprintf(x->c->err,
 			"kith: warning: %s keeps the working renewer of another authority\n"
 			"      For the hosts of this authority, give --renewer to another host.\n",
@@ -461,7 +449,7 @@ static enum kith_exit describe_by_script(struct admission *x)
 
 static enum kith_exit certify_by_script(struct admission *x)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&x->log, &x->host.mid);
+	const struct kith_signed_entry *e = kith_signed_find(&x->signer->log, &x->host.mid);
 	const char *problem;
 
 	if (*x->described.cluster == '\0')
@@ -470,7 +458,7 @@ static enum kith_exit certify_by_script(struct admission *x)
 		problem = "is too old for --reissue";
 	else if (e == NULL)
 		problem = "is not in this signing log, and is too old to show its certificate";
-	else if (kith_signed_has_other_options(&x->log, &x->host.mid, x->m))
+	else if (kith_signed_has_other_options(&x->signer->log, &x->host.mid, x->m))
 		problem = "is already admitted with other options";
 	else
 		return KITH_EXIT_YES;
@@ -490,7 +478,8 @@ static enum kith_exit start_by_script(struct admission *x)
 
 static enum kith_exit add_renewer_by_script(struct admission *x)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&x->log, &x->described.renewer);
+	const struct kith_signed_entry *e =
+		kith_signed_find(&x->signer->log, &x->described.renewer);
 
 	if (!x->wants_renewer)
 		return KITH_EXIT_YES;
@@ -514,10 +503,8 @@ static enum kith_exit log_in(struct admission *x)
 	enum kith_exit got = KITH_EXIT_YES;
 
 	if (x->wants_renewer) /* fails early if this authority may not delegate */
-		got = kith_vouch_scope(x->c, &no_options, x->authority, 0, &scope);
-	if (got == KITH_EXIT_YES)
-		got = kith_ssh_open(x->c, &x->ssh);
-	return got == KITH_EXIT_YES ? kith_signed_read(x->c, x->authority, &x->log) : got;
+		got = kith_vouch_scope(x->c, &no_options, x->signer->file, 0, &scope);
+	return got == KITH_EXIT_YES ? kith_ssh_open(x->c, &x->ssh) : got;
 }
 
 static enum kith_exit print_result(struct admission *x)
@@ -532,12 +519,12 @@ static enum kith_exit print_result(struct admission *x)
 			     "that needs this release in the login's PATH",
 			     x->m->name);
 	}
-	kith_cli_say(x->c, "%s is %s member of %s%s", x->m->name, state, x->authority->cluster,
+	kith_cli_say(x->c, "%s is %s member of %s%s", x->m->name, state, x->signer->file->cluster,
 		     x->has_changed ? "" : "; nothing changed");
 	if (!x->c->json)
 		return KITH_EXIT_YES;
 	kith_answer_init(&an, true);
-	kith_answer_text(&an, "cluster", x->authority->cluster);
+	kith_answer_text(&an, "cluster", x->signer->file->cluster);
 	kith_answer_text(&an, "name", x->m->name);
 	kith_answer_text(&an, "id", x->host.id);
 	kith_write_key_bool(&an.w, "changed", x->has_changed);
@@ -548,7 +535,7 @@ static enum kith_exit print_result(struct admission *x)
 }
 
 enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_args *a,
-				 const struct kith_authority_file *authority, struct kith_admit *m)
+				 struct kith_signer *signer, struct kith_admit *m)
 {
 	static const stage_f framed[] = {
 		read_identity, read_certificate,    check_identity, mend_certificate,
@@ -570,8 +557,7 @@ enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_args *a,
 	if (x == NULL)
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot admit %s", m->name);
 	x->c = c;
-	x->args = a;
-	x->authority = authority;
+	x->signer = signer;
 	x->m = m;
 	x->ssh = (struct kith_ssh){
 		.flag = "--ssh", .login = kith_args_get(a, "ssh"), .needs_root = true};
@@ -586,7 +572,6 @@ enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_args *a,
 		got = (*stage)(x);
 	kith_ssh_close(c);
 	kith_reply_fini(&x->reply);
-	kith_signed_fini(&x->log);
 	kith_idfile_wipe(&x->file);
 	free(x);
 	return got;

@@ -7,10 +7,11 @@
 #ifndef KITH_CLI_REMOTE_H
 #define KITH_CLI_REMOTE_H
 
-#include "cli/admission/admit.h"
+#include "cli/admission/signer.h"
 
-/* Admits the host of --ssh as *m, and sets m->identity. */
+/* Admits the host of --ssh as *m, and sets m->identity. The signer's view then comes from that
+ * host's kithd. */
 enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_args *a,
-				 const struct kith_authority_file *authority, struct kith_admit *m);
+				 struct kith_signer *signer, struct kith_admit *m);
 
 #endif

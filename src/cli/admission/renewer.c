@@ -4,10 +4,8 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/delivery.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
-#include "cli/admission/chain.h"
 #include "cli/admission/vouch.h"
 #include "cli/host/init_system.h"
 #include "cli/host/place.h"
@@ -26,67 +24,47 @@ static const char setup_hint[] = "on the host with the authority file: kith auth
 
 /* Another delegate may have signed a delegation for the same key, so the id alone proves nothing.
  */
-static bool lists_delegation(struct kith_reply *r, const struct kith_authority_file *f,
-			     const char *id)
+static bool lists_delegation(const struct kith_signer *s)
 {
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
-	const struct kith_vouching_line *line;
-	struct kith_record_head h;
-	char parent[KITH_ID_TEXT];
-	struct kith_value a;
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(s->known.root, "authorities"));
+	struct kith_delegation filed;
+	struct kith_value item;
+	struct kith_mid id, by;
 
-	if (f->vouching_count == 0)
+	if (s->file->vouching_count == 0)
 		return true;
-	line = &f->vouchings[f->vouching_count - 1];
-	if (kith_record_read(line->bytes, line->len, &h) != 0)
-		return false;
-	kith_hex_write(h.owner.b, sizeof(h.owner.b), parent);
-	while (kith_value_next(&walk, &a))
-		if (strcmp(kith_reply_text(r, a, "id", ""), id) == 0 &&
-		    strcmp(kith_reply_text(r, a, "by", ""), parent) == 0)
+	(void)kith_delegation_read(&s->file->vouchings[s->file->vouching_count - 1], &filed);
+	while (kith_value_next(&walk, &item))
+		if (kith_vouch_read_id(item, "id", &id) && kith_same_id(&id, &s->chain.own) &&
+		    kith_vouch_read_id(item, "by", &by) && kith_same_id(&by, &filed.by))
 			return true;
 	return false;
 }
 
-/* Sends kithd the authority's delegations if it lacks them. It may refuse those of a parent that an
- * heir has replaced, which is no failure while it accepts the authority. */
-static enum kith_exit introduce(struct kith_cli *c, const struct kith_authority_file *f,
-				bool installs)
+/* Opens the view, and sends kithd the file's delegations if it lacks them or may have failed to
+ * store them. kithd may refuse those of a replaced parent, which is no failure while it accepts the
+ * key. */
+static enum kith_exit introduce(struct kith_cli *c, struct kith_signer *s, bool installs)
 {
-	char id_text[KITH_ID_TEXT];
-	bool is_listed, is_accepted, is_told;
-	struct kith_reply r;
-	struct kith_mid id;
-	enum kith_exit got = kith_admit_authority_id(c, f, &id);
+	const struct kith_authority_file *f = s->file;
+	enum kith_exit got = kith_signer_open(c, s, true);
+	const bool is_accepted = kith_vouch_is_accepted(&s->known, &s->chain.own);
+	const bool sends = !lists_delegation(s) || (installs && is_accepted);
+	char id[KITH_ID_TEXT];
+	bool is_told;
 
-	if (got != KITH_EXIT_YES)
+	for (unsigned i = 0; got == KITH_EXIT_YES && sends && i < f->vouching_count; i++)
+		got = is_accepted ? kith_vouch_try_to_tell(c, &f->vouchings[i], &is_told)
+				  : kith_vouch_tell(c, &f->vouchings[i]);
+	if (got == KITH_EXIT_YES && sends) /* it may be retired before its first use */
+		got = kith_signer_ask(c, s, true);
+	if (got != KITH_EXIT_YES || !lists_delegation(s) ||
+	    !kith_reply_bool(kith_vouch_find(&s->known, &s->chain.own), "retired", false))
 		return got;
-	kith_hex_write(id.b, sizeof(id.b), id_text);
-	kith_reply_init(&r);
-	got = kith_vouch_ask(c, NULL, &r);
-	is_listed = lists_delegation(&r, f, id_text);
-	is_accepted = !kith_reply_bool(kith_vouch_find(&r, id_text), "retired", true);
-	if (installs && is_accepted)
-		is_listed = false; /* kithd may have failed to store them */
-	for (unsigned i = 0; got == KITH_EXIT_YES && !is_listed && i < f->vouching_count; i++) {
-		if (is_accepted)
-			got = kith_vouch_try_to_tell(c, &f->vouchings[i], &is_told);
-		else
-			got = kith_vouch_tell(c, &f->vouchings[i]);
-	}
-	if (got == KITH_EXIT_YES && !is_listed) { /* it may be retired before its first use */
-		kith_reply_fini(&r);
-		kith_reply_init(&r);
-		got = kith_vouch_ask(c, NULL, &r);
-	}
-	if (got == KITH_EXIT_YES && lists_delegation(&r, f, id_text) &&
-	    kith_reply_bool(kith_vouch_find(&r, id_text), "retired", false))
-		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
-				    kith_vouch_is_pool_file(f) ? "remove the pool's file"
-							       : setup_hint,
-				    "authority %s is retired", id_text);
-	kith_reply_fini(&r);
-	return got;
+	kith_hex_write(s->chain.own.b, sizeof(s->chain.own.b), id);
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
+			     s->chain.is_pool ? "remove the pool's file" : setup_hint,
+			     "authority %s is retired", id);
 }
 
 static bool renews(const struct kith_authority_file *f)
@@ -236,8 +214,8 @@ static enum kith_exit store(struct kith_cli *c, const struct kith_authority_file
 }
 
 static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, const char *place,
-			      struct kith_authority_file *f, struct kith_authority_lock *lock,
-			      kith_limit_set *widened)
+			      struct kith_authority_file *f, struct kith_signer *s,
+			      struct kith_authority_lock *lock, kith_limit_set *widened)
 {
 	enum kith_exit got = read_new(c, kith_args_get(a, "install"), f);
 	bool is_new_key = false;
@@ -245,7 +223,7 @@ static enum kith_exit install(struct kith_cli *c, const struct kith_args *a, con
 	if (got == KITH_EXIT_YES)
 		got = choose_path(c, place, f);
 	if (got == KITH_EXIT_YES)
-		got = introduce(c, f, true);
+		got = introduce(c, s, true);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_lock_file(c, f->path, lock);
 	if (got == KITH_EXIT_YES)
@@ -282,21 +260,6 @@ bool kith_renewer_directory(const struct kith_cli *c, char path[KITH_PATH_MAX])
 	return default_directory(&unreported, false, path) == KITH_EXIT_YES;
 }
 
-static bool has_lost_parent(struct kith_cli *c, const struct kith_authority_file *f)
-{
-	struct kith_chain *chain = malloc(sizeof(*chain));
-	struct kith_reply r;
-	bool is_lost;
-
-	kith_reply_init(&r);
-	is_lost = chain != NULL && kith_vouch_ask(c, NULL, &r) == KITH_EXIT_YES &&
-		  kith_chain_read(c, f, &r, chain) == KITH_EXIT_YES &&
-		  kith_chain_is_orphaned(chain, &r);
-	kith_reply_fini(&r);
-	free(chain);
-	return is_lost;
-}
-
 bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id, bool *is_orphaned)
 {
 	char directory[KITH_PATH_MAX], path[KITH_PATH_MAX];
@@ -309,8 +272,12 @@ bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id, bool 
 		kith_admit_authority_id(&unreported, &f, id) == KITH_EXIT_YES;
 
 	if (is_there && is_orphaned != NULL) {
-		(void)introduce(&unreported, &f, false);
-		*is_orphaned = has_lost_parent(&unreported, &f);
+		struct kith_signer s = {.file = &f, .only = &kith_signer_no_host};
+
+		(void)introduce(&unreported, &s, false);
+		*is_orphaned = s.known.is_complete &&
+			       !kith_vouch_is_accepted(&s.known, &s.chain.principal);
+		kith_signer_close(&s);
 	}
 	kith_authority_wipe(&f);
 	return is_there;
@@ -319,7 +286,7 @@ bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id, bool 
 /* The lock keeps a replaced renewer from writing into the log of its successor. A directory that
  * takes no lock file takes no successor either, so the renewals go on without the lock. */
 static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kith_authority_file *f,
-				struct kith_authority_lock *lock)
+				struct kith_signer *s, struct kith_authority_lock *lock)
 {
 	struct kith_cli unreported = *c;
 	enum kith_exit got;
@@ -328,20 +295,23 @@ static enum kith_exit open_file(struct kith_cli *c, const char *path, struct kit
 	got = kith_admit_read_authority(c, path, setup_hint, f);
 	if (got == KITH_EXIT_YES)
 		got = kith_passphrase_open(c, path, f);
-	return got == KITH_EXIT_YES ? introduce(c, f, false) : got;
+	return got == KITH_EXIT_YES ? introduce(c, s, false) : got;
 }
 
 static enum kith_exit use_file(struct kith_cli *c, const struct kith_args *a, const char *path,
 			       kith_renewer_f renew)
 {
 	struct kith_authority_file f = {.seed_count = 0};
+	struct kith_signer s = {.file = &f, .only = &kith_signer_no_host};
 	struct kith_authority_lock lock = {.path = NULL};
 	kith_limit_set widened = 0;
-	enum kith_exit got = kith_args_has(a, "install") ? install(c, a, path, &f, &lock, &widened)
-							 : open_file(c, path, &f, &lock);
+	enum kith_exit got = kith_args_has(a, "install")
+				     ? install(c, a, path, &f, &s, &lock, &widened)
+				     : open_file(c, path, &f, &s, &lock);
 
 	if (got == KITH_EXIT_YES)
-		got = renew(c, a, &f, widened);
+		got = renew(c, a, &s, widened);
+	kith_signer_close(&s);
 	kith_authority_unlock(&lock);
 	kith_authority_wipe(&f);
 	return got;

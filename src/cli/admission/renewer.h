@@ -6,7 +6,7 @@
 #ifndef KITH_CLI_RENEWER_H
 #define KITH_CLI_RENEWER_H
 
-#include "cli/admission/admit.h"
+#include "cli/admission/signer.h"
 #include "cli/admission/limits.h"
 
 /* Sets the default directory of renewers and pools. Returns false if this user has none. */
@@ -18,8 +18,7 @@ bool kith_renewer_installed(const struct kith_cli *c, struct kith_mid *id, bool 
  * file of --authority, or with the renewer and each pool in that or the default directory.
  * `widened` compares an installed file with the one that it replaced. */
 typedef enum kith_exit (*kith_renewer_f)(struct kith_cli *c, const struct kith_args *a,
-					 const struct kith_authority_file *f,
-					 kith_limit_set widened);
+					 struct kith_signer *s, kith_limit_set widened);
 enum kith_exit kith_renewer_each(struct kith_cli *c, const struct kith_args *a,
 				 kith_renewer_f renew);
 

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/delivery.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/former.h"
 #include "cli/admission/vouch.h"
 #include "cli/common/answer.h"
@@ -42,10 +42,11 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 }
 
 /* The file gets no cluster key, so it needs no update when that key is replaced. */
-enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
+enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_signer *parent,
 				 struct kith_new_renewer *r, struct kith_authority_file *f)
 {
 	struct kith_vouching *scope = &r->scope, former;
+	const struct kith_grant grant = {.scope = scope, .renewer = r->name};
 	struct kith_idfile path;
 	enum kith_exit got;
 
@@ -53,15 +54,14 @@ enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority
 	got = kith_admit_key(c, f->seed);
 	scope->flags = 0;
 	if ((scope->rights & KITH_RIGHT_SERVICE) != 0)
-		scope->rights |= kith_vouch_own_scope(parent).rights & KITH_RIGHT_EXTERNAL;
+		scope->rights |= kith_vouch_own_scope(parent->file).rights & KITH_RIGHT_EXTERNAL;
 	former = *scope;
-	if (got == KITH_EXIT_YES)
-		got = kith_former_renewer(c, parent, r->name, r->replaces, &former);
+	kith_former_renewer(c, parent, r->name, r->replaces, &former);
 	kith_former_keep(c, r->options, "the renewer", &former, scope);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, f->seed, scope->key, NULL);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, parent, scope, 0, r->name, &path);
+		got = kith_gate_delegate(c, parent, &grant, &path);
 	if (got == KITH_EXIT_YES) {
 		r->widened = kith_limits_warn(c, "the renewer", kith_limits_of_scope(&former),
 					      kith_limits_of_scope(scope));
@@ -75,7 +75,7 @@ enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority
 	return got;
 }
 
-enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
+enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_signer *parent,
 				   struct kith_new_renewer *r)
 {
 	struct kith_authority_file f;

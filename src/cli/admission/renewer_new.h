@@ -3,7 +3,7 @@
 #ifndef KITH_CLI_RENEWER_NEW_H
 #define KITH_CLI_RENEWER_NEW_H
 
-#include "cli/admission/admit.h"
+#include "cli/admission/signer.h"
 #include "cli/admission/limits.h"
 
 /* A new renewer. It keeps the limits of the one that it replaces; see former.h. */
@@ -16,10 +16,10 @@ struct kith_new_renewer {
 };
 
 /* Delegates to a new renewer, and prints its file. */
-enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_authority_file *parent,
+enum kith_exit kith_renewer_create(struct kith_cli *c, const struct kith_signer *parent,
 				   struct kith_new_renewer *r);
 /* The same, but returns the file in *f, which the caller wipes. */
-enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_authority_file *parent,
+enum kith_exit kith_renewer_sign(struct kith_cli *c, const struct kith_signer *parent,
 				 struct kith_new_renewer *r, struct kith_authority_file *f);
 
 #endif

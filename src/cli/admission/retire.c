@@ -4,7 +4,7 @@
 #include "base/lifetime.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/impact.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/revocation.h"
 #include "cli/admission/vouch.h"
@@ -15,13 +15,13 @@
 struct retirement {
 	struct kith_cli *c;
 	const struct kith_args *a;
-	const struct kith_authority_file *signer;
+	struct kith_signer signer, successor;
 	struct kith_revocation what;
 	char target_text[KITH_ID_TEXT], heir_text[KITH_ID_TEXT];
 	struct kith_authority_file heir_file;
-	struct kith_signed heir_log;
+	struct kith_reply revoked;	    /* kith.authorities, with the target's revocations */
 	const struct kith_delegation *heir; /* from the target to its heir; NULL without --heir */
-	struct kith_impact *impact;	    /* owned */
+	struct kith_impact impact;
 };
 
 /* --- the target and its heir ----------------------------------------------------------------- */
@@ -29,13 +29,12 @@ struct retirement {
 /* If the log has ended all of that name, this takes the last: kithd may lack its retirement. */
 static enum kith_exit find_renewer(struct retirement *t, const char *name)
 {
-	struct kith_signed log;
+	const struct kith_signed *log = &t->signer.log;
 	size_t count = 0;
 	uint64_t ended_ms = 0;
-	const enum kith_exit got = kith_signed_read(t->c, t->signer, &log);
 
-	for (size_t i = 0; got == KITH_EXIT_YES && i < log.count; i++) {
-		const struct kith_signed_entry *e = &log.all[i];
+	for (size_t i = 0; i < log->count; i++) {
+		const struct kith_signed_entry *e = &log->all[i];
 
 		if (e->signed_as != KITH_SIGNED_RENEWER || strcmp(e->cert.name, name) != 0 ||
 		    e->cert.not_after <= (int64_t)time(NULL))
@@ -48,9 +47,8 @@ static enum kith_exit find_renewer(struct retirement *t, const char *name)
 			ended_ms = e->cert.serial;
 		}
 	}
-	kith_signed_fini(&log);
-	if (got != KITH_EXIT_YES || count == 1 || (count == 0 && ended_ms > 0))
-		return got;
+	if (count == 1 || (count == 0 && ended_ms > 0))
+		return KITH_EXIT_YES;
 	if (count > 1)
 		return kith_cli_fail(t->c, KITH_EXIT_USAGE, "ambiguous",
 				     "give an id; kith issued shows each with its date",
@@ -65,7 +63,7 @@ static enum kith_exit read_target(struct retirement *t)
 	enum kith_exit got = KITH_EXIT_YES;
 
 	if (t->a->operand_count < 2)
-		got = kith_admit_authority_id(t->c, t->signer, id);
+		*id = t->signer.chain.own;
 	else if (kith_hex_read(t->a->operands[1], id->b, sizeof(id->b)) != 0)
 		got = find_renewer(t, t->a->operands[1]);
 	kith_hex_write(id->b, sizeof(id->b), t->target_text);
@@ -85,35 +83,35 @@ static enum kith_exit read_heir(struct retirement *t, const char *path)
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_authority_id(c, &t->heir_file, &t->what.heir);
 	kith_hex_write(t->what.heir.b, sizeof(t->what.heir.b), t->heir_text);
-	return got == KITH_EXIT_YES ? kith_signed_read(c, &t->heir_file, &t->heir_log) : got;
+	return got == KITH_EXIT_YES ? kith_signer_open(c, &t->successor, true) : got;
 }
 
 /* kithd learns of a key at its first use, but the key is valid from its creation. An ended entry
  * counts, so that a failed command can be repeated. */
 static bool is_logged_delegate(const struct retirement *t)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &t->what.target);
+	const struct kith_signed_entry *e = kith_signed_find(&t->signer.log, &t->what.target);
 
 	return e != NULL && e->signed_as != KITH_SIGNED_HOST;
 }
 
 static enum kith_exit check_rights(struct retirement *t)
 {
-	struct kith_impact *x = t->impact;
-	const struct kith_value listed = kith_vouch_find(&x->known, t->target_text);
+	const struct kith_signer *s = &t->signer;
+	const struct kith_value listed = kith_vouch_find(&s->known, &t->what.target);
 
 	if (listed.tree == NULL && !is_logged_delegate(t))
 		return kith_cli_fail(t->c, KITH_EXIT_NO, "not_found", "see kith authority list",
 				     "unknown authority %s", t->target_text);
 	if (listed.tree != NULL && !kith_reply_bool(listed, "retired", false) &&
-	    !kith_chain_is_above(&x->before, &x->before.own, &t->what.target))
+	    !kith_chain_is_above(&s->chain, &s->chain.own, &t->what.target))
 		return kith_cli_fail(
 			t->c, KITH_EXIT_CONFIG, "outside_scope",
 			"use its own file, or that of an authority that delegates to it",
 			"this authority may not retire authority %s", t->target_text);
 	if (!kith_args_has(t->a, "heir"))
 		return KITH_EXIT_YES;
-	t->heir = kith_chain_find(&x->before, &t->what.target, &t->what.heir);
+	t->heir = kith_chain_find(&s->chain, &t->what.target, &t->what.heir);
 	if (t->heir != NULL && !t->heir->is_retired)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "not_vouched",
@@ -127,19 +125,19 @@ static enum kith_exit check_rights(struct retirement *t)
  * could fill the members' tables. */
 static void name_unused_keys(const struct retirement *t)
 {
-	const struct kith_impact *x = t->impact;
+	const struct kith_signer *s = &t->signer;
 	char id_text[KITH_ID_TEXT];
 
-	if (t->heir == NULL || !kith_same_id(&t->what.target, &x->before.own))
+	if (t->heir == NULL || !kith_same_id(&t->what.target, &s->chain.own))
 		return;
-	for (size_t i = 0; i < x->log.count; i++) {
-		const struct kith_signed_entry *e = &x->log.all[i];
+	for (size_t i = 0; i < s->log.count; i++) {
+		const struct kith_signed_entry *e = &s->log.all[i];
 
 		if (e->kind == KITH_SIGNED_HOST || e->kind == KITH_SIGNED_ENDED ||
 		    e->cert.not_after <= (int64_t)time(NULL))
 			continue;
-		if (kith_chain_find(&x->before, &x->before.own, &e->id) != NULL ||
-		    kith_chain_find(&x->before, &t->what.heir, &e->id) != NULL)
+		if (kith_chain_find(&s->chain, &s->chain.own, &e->id) != NULL ||
+		    kith_chain_find(&s->chain, &t->what.heir, &e->id) != NULL)
 			continue;
 		kith_hex_write(e->id.b, sizeof(e->id.b), id_text);
 		fprintf(t->c->err,
@@ -153,7 +151,7 @@ static void name_unused_keys(const struct retirement *t)
 static bool is_replaced(const struct retirement *t, const struct kith_delegation *d)
 {
 	const struct kith_delegation *own =
-		kith_chain_find(&t->impact->before, &t->what.heir, &d->id);
+		kith_chain_find(&t->signer.chain, &t->what.heir, &d->id);
 
 	return own != NULL && own->signed_s >= d->signed_s && !d->is_outdated;
 }
@@ -162,7 +160,7 @@ static bool is_replaced(const struct retirement *t, const struct kith_delegation
  * so it need not keep a right that the heir lacks. */
 static bool next_delegation(const struct retirement *t, size_t *at, struct kith_vouching *scope)
 {
-	const struct kith_chain *chain = &t->impact->before;
+	const struct kith_chain *chain = &t->signer.chain;
 
 	while (t->heir != NULL && *at < chain->count) {
 		const struct kith_delegation *d = &chain->all[(*at)++];
@@ -189,14 +187,13 @@ static const char *missing_flag(const struct retirement *t, const struct kith_vo
 static bool is_narrowed_in_heir_log(const struct retirement *t, const struct kith_delegation *d,
 				    const struct kith_vouching *scope)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&t->heir_log, &d->id);
-	struct kith_vouching logged;
-	struct kith_record_head h;
+	const struct kith_signed_entry *e = kith_signed_find(&t->successor.log, &d->id);
+	struct kith_delegation logged;
 
-	return e != NULL && kith_vouch_read(&e->delegation, &logged) &&
-	       kith_record_read(e->delegation.bytes, e->delegation.len, &h) == 0 &&
-	       h.seq >= d->signed_s &&
-	       kith_limits_widened(kith_limits_of_scope(&logged), kith_limits_of_scope(scope)) != 0;
+	return e != NULL && kith_delegation_read(&e->delegation, &logged) &&
+	       logged.signed_s >= d->signed_s &&
+	       kith_limits_widened(kith_limits_of_scope(&logged.scope),
+				   kith_limits_of_scope(scope)) != 0;
 }
 
 /* The heir's signature would make an outdated scope the valid one again. */
@@ -206,7 +203,7 @@ static enum kith_exit check_current(struct retirement *t)
 	struct kith_vouching scope;
 
 	for (size_t at = 0; next_delegation(t, &at, &scope);) {
-		const struct kith_delegation *d = &t->impact->before.all[at - 1];
+		const struct kith_delegation *d = &t->signer.chain.all[at - 1];
 
 		if (!d->is_outdated && !is_narrowed_in_heir_log(t, d, &scope))
 			continue;
@@ -232,7 +229,7 @@ static enum kith_exit check_delegations(struct retirement *t)
 		const char *flag = missing_flag(t, &scope);
 
 		if (flag == NULL)
-			kith_chain_delegate(&t->impact->after, &t->what.heir, &scope);
+			kith_chain_delegate(&t->impact.after, &t->what.heir, &scope);
 		if (flag == NULL || kith_args_has(t->a, "expel"))
 			continue;
 		kith_authority_id(id, scope.key);
@@ -256,9 +253,8 @@ static bool next_revocation(const struct retirement *t, struct kith_value_walk *
 
 	while (t->heir != NULL && kith_value_next(walk, &item)) {
 		*until = (uint32_t)kith_reply_uint(item, "until_s", 0);
-		if (kith_hex_read(kith_reply_text(&t->impact->known, item, "id", ""), id->b,
-				  sizeof(id->b)) == 0 &&
-		    !kith_same_id(id, &t->what.heir) && !kith_same_id(id, &t->what.target))
+		if (kith_vouch_read_id(item, "id", id) && !kith_same_id(id, &t->what.heir) &&
+		    !kith_same_id(id, &t->what.target))
 			return true;
 	}
 	return false;
@@ -266,7 +262,7 @@ static bool next_revocation(const struct retirement *t, struct kith_value_walk *
 
 static struct kith_value_walk revocations(const struct retirement *t)
 {
-	return kith_value_walk(kith_reply_get(t->impact->known.root, "revocations"));
+	return kith_value_walk(kith_reply_get(t->revoked.root, "revocations"));
 }
 
 /* kithd reports revocations without their signatures, so only the target's signing log proves them.
@@ -280,7 +276,7 @@ static size_t name_unproven_revocations(const struct retirement *t)
 	uint32_t until;
 
 	while (next_revocation(t, &walk, &id, &until)) {
-		const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &id);
+		const struct kith_signed_entry *e = kith_signed_find(&t->signer.log, &id);
 
 		if (e != NULL && e->kind == KITH_SIGNED_ENDED)
 			continue;
@@ -294,7 +290,7 @@ static size_t name_unproven_revocations(const struct retirement *t)
 
 static enum kith_exit check_revocations(struct retirement *t, size_t unproven)
 {
-	const bool has_log = kith_same_id(&t->what.target, &t->impact->before.own);
+	const bool has_log = kith_same_id(&t->what.target, &t->signer.chain.own);
 
 	if (unproven == 0 || kith_args_has(t->a, "expel"))
 		return KITH_EXIT_YES;
@@ -313,7 +309,7 @@ static enum kith_exit check_revocations(struct retirement *t, size_t unproven)
 static void warn_unlogged(const struct retirement *t, const struct kith_mid *id,
 			  const struct kith_vouching *scope)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, id);
+	const struct kith_signed_entry *e = kith_signed_find(&t->signer.log, id);
 	struct kith_vouching logged;
 	char id_text[KITH_ID_TEXT];
 
@@ -332,7 +328,7 @@ static void warn_unlogged(const struct retirement *t, const struct kith_mid *id,
 static void warn_if_wider_than_heirs(const struct retirement *t, const struct kith_mid *id,
 				     const struct kith_vouching *scope)
 {
-	const struct kith_delegation *own = kith_chain_find(&t->impact->before, &t->what.heir, id);
+	const struct kith_delegation *own = kith_chain_find(&t->signer.chain, &t->what.heir, id);
 	char id_text[KITH_ID_TEXT];
 
 	kith_hex_write(id->b, sizeof(id->b), id_text);
@@ -344,7 +340,7 @@ static void warn_if_wider_than_heirs(const struct retirement *t, const struct ki
 /* A host signs its own certificate by the ticket's file, which lacks the heir's limits on time. */
 static void warn_of_long_tickets(const struct retirement *t)
 {
-	const struct kith_chain *chain = &t->impact->before;
+	const struct kith_chain *chain = &t->signer.chain;
 	char id_text[KITH_ID_TEXT];
 
 	for (size_t i = 0; t->heir != NULL && i < chain->count; i++) {
@@ -373,6 +369,7 @@ static enum kith_exit inherit(struct retirement *t)
 	struct kith_reply reply;
 
 	for (size_t at = 0; got == KITH_EXIT_YES && next_delegation(t, &at, &scope);) {
+		struct kith_grant grant = {.scope = &scope, .is_inherited = true};
 		const struct kith_signed_entry *e;
 		struct kith_mid id;
 
@@ -381,18 +378,17 @@ static enum kith_exit inherit(struct retirement *t)
 		    (int64_t)scope.until + KITH_RECORD_SLACK_S <= (int64_t)time(NULL))
 			continue;
 		kith_authority_id(id.b, scope.key);
-		e = kith_signed_find(&t->impact->log, &id);
+		e = kith_signed_find(&t->signer.log, &id);
 		warn_unlogged(t, &id, &scope);
 		warn_if_wider_than_heirs(t, &id, &scope);
-		got = kith_vouch_sign(
-			t->c, &t->heir_file, &scope, 0,
-			e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL, &path);
+		grant.renewer = e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL;
+		got = kith_gate_delegate(t->c, &t->successor, &grant, &path);
 		if (got == KITH_EXIT_YES)
 			got = kith_vouch_tell(t->c, &path.vouchings[path.vouching_count - 1]);
 	}
 	while (got == KITH_EXIT_YES && next_revocation(t, &walk, &r.what.target, &r.until_s)) {
 		kith_reply_init(&reply);
-		got = kith_revocation_send(t->c, &t->heir_file, &r, &reply);
+		got = kith_revocation_send(t->c, &t->successor, &r, &reply);
 		kith_reply_fini(&reply);
 	}
 	return got;
@@ -406,33 +402,33 @@ static enum kith_exit retire(struct retirement *t)
 	enum kith_exit got;
 
 	kith_reply_init(&reply);
-	got = kith_revocation_enforce(t->c, t->signer, t->impact, &r, &reply);
+	got = kith_revocation_enforce(t->c, &t->impact, &r, &reply);
 	kith_reply_fini(&reply);
 	return got;
 }
 
 static enum kith_exit check(struct retirement *t)
 {
-	struct kith_impact *x = t->impact;
+	struct kith_signer *s = &t->signer;
 	enum kith_exit got;
 	size_t unproven;
 
-	kith_chain_apply_log(&x->before, &x->log, &t->what.target);
+	kith_chain_apply_log(&s->chain, &s->log, &t->what.target);
 	name_unused_keys(t);
 	warn_of_long_tickets(t);
-	x->after = x->before;
-	kith_chain_retire(&x->after, &t->what);
+	kith_impact_init(&t->impact, s);
+	kith_chain_retire(&t->impact.after, &t->what);
 	got = check_current(t);
 	if (got == KITH_EXIT_YES)
 		got = check_delegations(t);
 	if (got == KITH_EXIT_YES)
-		got = kith_impact_find(t->c, x, &x->log, &x->before.own);
+		got = kith_impact_find(t->c, &t->impact, &s->log, &s->chain.own);
 	if (got != KITH_EXIT_YES)
 		return got;
 	/* --expel overrides both refusals, so the first one names all that it would do. */
 	unproven = name_unproven_revocations(t);
 	got = kith_impact_check(
-		t->c, x, kith_args_has(t->a, "expel"),
+		t->c, &t->impact, kith_args_has(t->a, "expel"),
 		"renew each with the successor's file: kith renew NODE --authority FILE\n"
 		"a host that is off must run again for that; or use --expel to expel them");
 	return got == KITH_EXIT_YES ? check_revocations(t, unproven) : got;
@@ -441,7 +437,7 @@ static enum kith_exit check(struct retirement *t)
 /* A renewer cannot tell what the thief of another renewer has signed, and extends that too. */
 static void advise_renewers(const struct retirement *t)
 {
-	const struct kith_chain *chain = &t->impact->after;
+	const struct kith_chain *chain = &t->impact.after;
 	const struct kith_delegation *target = kith_chain_find(chain, &chain->own, &t->what.target);
 	char id_text[KITH_ID_TEXT];
 
@@ -478,21 +474,26 @@ static enum kith_exit report(const struct retirement *t)
 	kith_answer_init(&an, true);
 	kith_answer_text(&an, "id", t->target_text);
 	kith_answer_text(&an, "heir", t->heir != NULL ? t->heir_text : NULL);
-	kith_impact_write(t->impact, &an);
+	kith_impact_write(&t->impact, &an);
 	return kith_answer_print(&an, t->c);
 }
 
 enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 			       const struct kith_authority_file *authority)
 {
-	struct retirement t = {.c = c, .a = a, .signer = authority};
+	struct retirement t = {
+		.c = c, .a = a, .signer.file = authority, .successor.file = &t.heir_file};
 	const char *heir = kith_args_get(a, "heir");
-	enum kith_exit got = read_target(&t);
+	enum kith_exit got = kith_signer_open(c, &t.signer, false);
 
+	if (got == KITH_EXIT_YES)
+		got = read_target(&t);
+	if (got == KITH_EXIT_YES)
+		got = kith_signer_need_kithd(c, &t.signer);
 	if (got == KITH_EXIT_YES && heir != NULL)
 		got = read_heir(&t, heir);
-	if (got == KITH_EXIT_YES)
-		got = kith_impact_open(c, authority, t.target_text, &t.impact);
+	if (got == KITH_EXIT_YES && heir != NULL)
+		got = kith_ask_plain(c, "kith.authorities", "by", t.target_text, &t.revoked);
 	if (got == KITH_EXIT_YES)
 		got = check_rights(&t);
 	if (got == KITH_EXIT_YES)
@@ -503,8 +504,10 @@ enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 		got = retire(&t);
 	if (got == KITH_EXIT_YES)
 		got = report(&t);
-	kith_impact_close(t.impact);
-	kith_signed_fini(&t.heir_log);
+	kith_impact_fini(&t.impact);
+	kith_reply_fini(&t.revoked);
+	kith_signer_close(&t.signer);
+	kith_signer_close(&t.successor);
 	kith_authority_wipe(&t.heir_file);
 	return got;
 }

@@ -2,8 +2,7 @@
 #include "cli/admission/revocation.h"
 
 #include "base/text.h"
-#include "cli/admission/issued.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/gate.h"
 #include "cli/rpc/ask.h"
 
 #include <time.h>
@@ -43,28 +42,15 @@ static bool is_disk_failing(const struct kith_cli *c)
 	return is_failing;
 }
 
-enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_authority_file *signer,
+enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_signer *signer,
 				    const struct kith_revoking *r, struct kith_reply *reply)
 {
-	const struct kith_issued entry = {.what = r->action,
-					  .name = "",
-					  .zone = "",
-					  .services = "",
-					  .id = r->what.target,
-					  .until = r->until_s};
-	const struct kith_mid nobody = {{0}};
-	uint8_t record[KITH_REVOCATION_HEIR_LEN];
-	char hex[2 * sizeof(record) + 1];
-	const size_t len =
-		kith_revocation_write(&nobody, &r->what, (uint32_t)time(NULL), r->until_s, record);
-	enum kith_exit got = kith_vouch_sign_record(c, signer, record, len);
+	char hex[2 * KITH_REVOCATION_HEIR_LEN + 1];
+	enum kith_exit got = kith_gate_revoke(c, signer, r->action, &r->what, r->until_s, hex);
 	kith_us sent_us;
 
-	if (got == KITH_EXIT_YES)
-		got = kith_issued_add(c, signer, &entry);
 	if (got != KITH_EXIT_YES)
 		return got;
-	kith_hex_write(record, len, hex);
 	sent_us = now_us();
 	got = kith_ask_plain(c, "kith.revoke", "revocation", hex, reply);
 	if (got != KITH_EXIT_YES || kith_reply_bool(reply->root, "kept", false) ||
@@ -79,43 +65,20 @@ enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_author
 
 /* --- the effect ------------------------------------------------------------------------------ */
 
-static enum kith_exit check_signer(struct kith_cli *c, const char *path, struct kith_impact *x)
-{
-	char id[KITH_ID_TEXT];
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(x->known.root, "authorities"));
-	struct kith_value a;
-
-	kith_hex_write(x->before.own.b, sizeof(x->before.own.b), id);
-	while (kith_value_next(&walk, &a))
-		if (strcmp(kith_reply_text(&x->known, a, "id", ""), id) == 0 &&
-		    !kith_reply_bool(a, "retired", false) && kith_reply_bool(a, "revokes", true))
-			return KITH_EXIT_YES;
-	if (kith_reply_bool(kith_vouch_find(&x->known, id), "retired", false))
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
-				     "use the file of its successor; see kith authority list",
-				     "%s: authority %s is retired, so it can expel nobody", path,
-				     id);
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
-			     "use the file of the authority above it; see kith authority list",
-			     "%s: kithd accepts no revocation from authority %s", path, id);
-}
-
 /* A revocation counts only against what was signed at or below its signer. For a target that kithd
  * does not list, either the log shows that, or no other signer exists. */
-static bool covers_unlisted(struct kith_impact *x, const struct kith_mid *target)
+static bool covers_unlisted(const struct kith_signer *s, const struct kith_mid *target)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&x->log, target);
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(x->known.root, "authorities"));
+	const struct kith_signed_entry *e = kith_signed_find(&s->log, target);
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(s->known.root, "authorities"));
 	struct kith_value a;
 	struct kith_mid id;
 
 	if (e != NULL && e->signed_as != KITH_SIGNED_ENDED)
 		return true;
 	while (kith_value_next(&walk, &a))
-		if (!kith_reply_bool(a, "retired", false) &&
-		    kith_hex_read(kith_reply_text(&x->known, a, "id", ""), id.b, sizeof(id.b)) ==
-			    0 &&
-		    !kith_chain_is_above(&x->before, &x->before.own, &id))
+		if (!kith_reply_bool(a, "retired", false) && kith_vouch_read_id(a, "id", &id) &&
+		    !kith_chain_is_above(&s->chain, &s->chain.own, &id))
 			return false;
 	return true;
 }
@@ -135,27 +98,25 @@ static enum kith_exit find_member(struct kith_cli *c, const char *id)
 }
 
 /* Returns NO if all paths to the authority are retired. */
-static enum kith_exit find_authority(struct kith_cli *c, const char *id)
+static enum kith_exit find_authority(struct kith_cli *c, const struct kith_mid *id)
 {
 	struct kith_reply r;
-	enum kith_exit got;
+	enum kith_exit got = kith_ask_plain(c, "kith.authorities", NULL, NULL, &r);
 
-	kith_reply_init(&r);
-	got = kith_vouch_ask(c, NULL, &r);
-	if (got == KITH_EXIT_YES && kith_reply_bool(kith_vouch_find(&r, id), "retired", true))
+	if (got == KITH_EXIT_YES && !kith_vouch_is_accepted(&r, id))
 		got = KITH_EXIT_NO;
 	kith_reply_fini(&r);
 	return got;
 }
 
 /* A kithd that is expelled itself shows that by stopping. */
-static enum kith_exit check_listed(struct kith_cli *c, const char *id, bool is_member,
-				   bool may_stop)
+static enum kith_exit check_listed(struct kith_cli *c, const char *id,
+				   const struct kith_revoking *r, bool may_stop)
 {
 	struct kith_cli asking = *c;
 	enum kith_exit got;
 
-	got = is_member ? find_member(&asking, id) : find_authority(&asking, id);
+	got = r->is_member ? find_member(&asking, id) : find_authority(&asking, &r->what.target);
 	if (got == KITH_EXIT_NO || (got == KITH_EXIT_UNREACHABLE && may_stop))
 		return KITH_EXIT_YES;
 	if (got != KITH_EXIT_YES)
@@ -222,29 +183,24 @@ enum kith_exit kith_spread_check(struct kith_cli *c, const struct kith_spread *s
 	return KITH_EXIT_YES;
 }
 
-enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
-				       struct kith_impact *x, const struct kith_revoking *r,
-				       struct kith_reply *reply)
+enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_impact *x,
+				       const struct kith_revoking *r, struct kith_reply *reply)
 {
 	char id[KITH_ID_TEXT];
-	struct kith_value authority;
 	struct kith_spread spread;
 	enum kith_exit got = kith_spread_begin(c, x, &r->what.target, &spread);
-	bool is_listed;
+	const bool is_listed =
+		r->is_member || kith_vouch_find(&x->signer->known, &r->what.target).tree != NULL;
 
 	kith_hex_write(r->what.target.b, sizeof(r->what.target.b), id);
-	authority = kith_vouch_find(&x->known, id);
-	is_listed = r->is_member || authority.tree != NULL;
-	/* An authority may repeat its own retirement. */
-	if (got == KITH_EXIT_YES && !kith_reply_bool(authority, "retired", false))
-		got = check_signer(c, signer->path, x);
 	if (got == KITH_EXIT_YES)
-		got = kith_revocation_send(c, signer, r, reply);
+		got = kith_revocation_send(c, x->signer, r, reply);
 	if (got == KITH_EXIT_YES && is_listed)
-		got = check_listed(c, id, r->is_member, spread.may_stop);
+		got = check_listed(c, id, r, spread.may_stop);
 	if (got == KITH_EXIT_YES)
 		got = kith_spread_check(c, &spread, "revocation");
-	if (got != KITH_EXIT_YES || is_listed || r->is_below || covers_unlisted(x, &r->what.target))
+	if (got != KITH_EXIT_YES || is_listed || r->is_below ||
+	    covers_unlisted(x->signer, &r->what.target))
 		return got;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "unconfirmed", higher_hint,
 			     "kithd has stored the revocation, but another authority may have "

@@ -21,13 +21,11 @@ struct kith_revoking {
 
 /* Signs, logs and sends the record, and succeeds if kithd has stored it. The caller initialises and
  * finishes `reply`. */
-enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_authority_file *signer,
+enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_signer *signer,
 				    const struct kith_revoking *r, struct kith_reply *reply);
-/* The same, but succeeds only if kithd also refuses the target, and is not cut off. `x` belongs to
- * the signer. */
-enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_authority_file *signer,
-				       struct kith_impact *x, const struct kith_revoking *r,
-				       struct kith_reply *reply);
+/* The same, but succeeds only if kithd also refuses the target, and is not cut off. */
+enum kith_exit kith_revocation_enforce(struct kith_cli *c, const struct kith_impact *x,
+				       const struct kith_revoking *r, struct kith_reply *reply);
 
 /* A kithd that a record expels cannot be asked afterwards, so its reach is tested before. */
 struct kith_spread {

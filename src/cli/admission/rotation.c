@@ -3,7 +3,7 @@
 
 #include "base/duration.h"
 #include "base/text.h"
-#include "cli/admission/current_key.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/rotation_report.h"
 #include "cli/admission/vouch.h"
 #include "cli/rpc/ask.h"
@@ -16,7 +16,7 @@ struct rotation {
 	struct kith_cli *c;
 	struct kith_authority_file file;
 	struct kith_identity signer;
-	struct kith_impact *known;
+	struct kith_signer view;
 	struct kith_reply progress; /* the last answer of kith.rotation */
 	struct kith_announcement announced;
 	bool is_inherited; /* a retired authority signed the announcement that kithd had */
@@ -112,10 +112,9 @@ static void inherit(struct rotation *r)
 static enum kith_exit read_announcement(struct rotation *r)
 {
 	const char *hex = kith_reply_text(&r->progress, r->progress.root, "announcement", "");
-	const struct kith_chain *chain = &r->known->before;
+	const struct kith_chain *chain = &r->view.chain;
 	const size_t len = strlen(hex) / 2;
 	uint8_t bytes[KITH_ANNOUNCEMENT_MAX];
-	char id[KITH_ID_TEXT];
 	struct kith_mid signer;
 
 	if (len == 0)
@@ -125,32 +124,18 @@ static enum kith_exit read_announcement(struct rotation *r)
 		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "unverified", "use another member",
 				     "kithd reports a rotation whose signature is wrong");
 	kith_authority_id(signer.b, r->announced.signer);
-	kith_hex_write(signer.b, sizeof(signer.b), id);
 	if (!kith_same_id(&signer, &chain->own) && !is_first_or_heir(chain, signer))
 		r->announced = (struct kith_announcement){.step = 0};
-	else if (kith_reply_bool(kith_vouch_find(&r->known->known, id), "retired", false))
+	else if (kith_reply_bool(kith_vouch_find(&r->view.known, &signer), "retired", false))
 		inherit(r);
 	return KITH_EXIT_YES;
-}
-
-static bool has_revocation(struct kith_reply *known, const char *id)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(known->root, "revocations"));
-	struct kith_value revocation;
-	struct kith_bytes listed;
-
-	while (kith_value_next(&walk, &revocation))
-		if (kith_value_text(kith_reply_get(revocation, "id"), &listed) &&
-		    kith_bytes_equal(listed, kith_bytes_of(id)))
-			return true;
-	return false;
 }
 
 /* The key spreads behind the revocations of this kithd, so it must have those of the signing log.
  */
 static enum kith_exit check_revocations(struct rotation *r)
 {
-	const struct kith_signed *log = &r->known->log;
+	const struct kith_signed *log = &r->view.log;
 	char id[KITH_ID_TEXT];
 
 	for (size_t i = 0; i < log->count; i++) {
@@ -162,7 +147,7 @@ static enum kith_exit check_revocations(struct rotation *r)
 
 		kith_hex_write(e->id.b, sizeof(e->id.b), id);
 		if (e->kind == KITH_SIGNED_ENDED && until_s > (uint64_t)time(NULL) &&
-		    !has_revocation(&r->known->known, id))
+		    !kith_signer_is_revoked(&r->view, &e->id, NULL))
 			return kith_cli_fail(
 				r->c, KITH_EXIT_REFUSED, "revocation_missing",
 				"first repeat that revocation or retirement",
@@ -175,24 +160,21 @@ static enum kith_exit check_revocations(struct rotation *r)
 static enum kith_exit prepare(struct rotation *r)
 {
 	enum kith_exit got = kith_admit_unlock(r->c, &r->file, &r->signer);
-	char id[KITH_ID_TEXT];
 	struct kith_value own;
-	struct kith_mid mid;
 
-	kith_authority_id(mid.b, r->signer.pk);
-	kith_hex_write(mid.b, sizeof(mid.b), id);
+	r->view.file = &r->file;
 	if (got == KITH_EXIT_YES)
-		got = kith_impact_open(r->c, &r->file, id, &r->known);
+		got = kith_signer_open(r->c, &r->view, true);
 	if (got != KITH_EXIT_YES)
 		return got;
-	if (kith_value_count(kith_reply_get(r->known->known.root, "cluster_keys")) == 0)
+	if (kith_value_count(kith_reply_get(r->view.known.root, "cluster_keys")) == 0)
 		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "too_old",
 				     "first upgrade every member",
 				     "this kithd is too old for a rotation");
-	own = kith_vouch_find(&r->known->known, id);
+	own = kith_vouch_find(&r->view.known, &r->view.chain.own);
 	if (kith_reply_bool(own, "retired", true) ||
-	    (!is_first_or_heir(&r->known->before, mid) &&
-	     strcmp(kith_reply_text(&r->known->known, own, "kind", ""), "configured") != 0))
+	    (!is_first_or_heir(&r->view.chain, r->view.chain.own) &&
+	     strcmp(kith_reply_text(&r->view.known, own, "kind", ""), "configured") != 0))
 		return kith_cli_fail(
 			r->c, KITH_EXIT_CONFIG, "outside_scope",
 			"use the file of this cluster's first authority, or of its heir",
@@ -284,7 +266,7 @@ static enum kith_exit await_members(struct rotation *r)
 static enum kith_exit announce(struct rotation *r)
 {
 	uint8_t bytes[KITH_ANNOUNCEMENT_MAX];
-	const size_t len = kith_announcement_sign(&r->announced, &r->signer, &r->known->before.cid,
+	const size_t len = kith_announcement_sign(&r->announced, &r->signer, &r->view.chain.cid,
 						  clock_ms(CLOCK_REALTIME), bytes);
 	struct kith_ask q;
 	enum kith_exit got;
@@ -365,7 +347,7 @@ static enum kith_exit rotate(struct rotation *r, const uint8_t in_use[KITH_KEY_L
 		got = finish(r);
 	} else if (place == 1 && r->announced.step == KITH_KEY_ACCEPT && !r->is_inherited) {
 		/* Some members may already send with the key that this file lacks. */
-		got = kith_current_key_refuse(r->c, &r->file);
+		got = kith_gate_refuse_keys(r->c, &r->file);
 	} else {
 		got = begin(r, in_use);
 	}
@@ -395,14 +377,14 @@ static enum kith_exit run(struct rotation *r, bool only_ends_grace)
 	if (got != KITH_EXIT_YES)
 		return got;
 	for (int i = 0; i < r->file.cluster_key_count; i++) {
-		if (kith_current_key_place(&r->known->known, r->file.cluster_keys[i]) != 0)
+		if (kith_signer_key_place(&r->view, r->file.cluster_keys[i]) != 0)
 			continue;
 		got = (only_ends_grace ? end_grace : rotate)(r, r->file.cluster_keys[i]);
-		return got == KITH_EXIT_YES ? kith_rotation_report(r->c, r->known, &r->progress,
+		return got == KITH_EXIT_YES ? kith_rotation_report(r->c, &r->view, &r->progress,
 								   &r->announced, r->fresh)
 					    : got;
 	}
-	return kith_current_key_refuse(r->c, &r->file);
+	return kith_gate_refuse_keys(r->c, &r->file);
 }
 
 enum kith_exit kith_rotation_run(struct kith_cli *c, const struct kith_args *a)
@@ -427,7 +409,7 @@ enum kith_exit kith_rotation_run(struct kith_cli *c, const struct kith_args *a)
 	if (got == KITH_EXIT_YES)
 		got = run(&r, kith_args_has(a, "end-grace"));
 	kith_authority_unlock(&lock);
-	kith_impact_close(r.known);
+	kith_signer_close(&r.view);
 	kith_reply_fini(&r.progress);
 	kith_wipe(&r, sizeof(r));
 	return got;

@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/current_key.h"
 #include "cli/admission/vouch.h"
 
 #include <time.h>
@@ -73,9 +72,9 @@ static const struct kith_delegation *find_valid(const struct kith_chain *chain,
 }
 
 /* kithd does not know a ticket that was made without it and never used, but the log does. */
-static void list_signers(struct signers *s, const struct kith_impact *known)
+static void list_signers(struct signers *s, const struct kith_signer *known)
 {
-	const struct kith_chain *chain = &known->before;
+	const struct kith_chain *chain = &known->chain;
 
 	for (const struct kith_delegation *d = chain->all; d < chain->all + chain->count; d++)
 		if (!d->is_anchor && !kith_same_id(&d->id, &chain->own) &&
@@ -117,7 +116,7 @@ static void explain(struct kith_cli *c, struct kith_reply *progress, const char 
 			"THIS.authority --authority OTHER");
 }
 
-enum kith_exit kith_rotation_report(struct kith_cli *c, const struct kith_impact *known,
+enum kith_exit kith_rotation_report(struct kith_cli *c, const struct kith_signer *known,
 				    struct kith_reply *progress, const struct kith_announcement *a,
 				    const uint8_t key[KITH_KEY_LEN])
 {

@@ -4,7 +4,7 @@
 #ifndef KITH_CLI_ROTATION_REPORT_H
 #define KITH_CLI_ROTATION_REPORT_H
 
-#include "cli/admission/impact.h"
+#include "cli/admission/signer.h"
 #include "seal/announcement.h"
 
 enum { KITH_ROTATION_NAMES_TEXT = 400 };
@@ -12,7 +12,7 @@ enum { KITH_ROTATION_NAMES_TEXT = 400 };
 /* Returns the first names of a group in an answer of kith.rotation: "a, b and 3 more". */
 const char *kith_rotation_names(struct kith_reply *progress, const char *group,
 				char out[KITH_ROTATION_NAMES_TEXT]);
-enum kith_exit kith_rotation_report(struct kith_cli *c, const struct kith_impact *known,
+enum kith_exit kith_rotation_report(struct kith_cli *c, const struct kith_signer *known,
 				    struct kith_reply *progress, const struct kith_announcement *a,
 				    const uint8_t key[KITH_KEY_LEN]);
 

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "cli/admission/delivery.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/calls.h"
 #include "cli/host/place.h"
 #include "cli/rpc/ask.h"
 #include "files/receipt.h"

@@ -4,16 +4,11 @@
 #include "base/glob.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "cli/rpc/ask.h"
-#include "cli/admission/current_scope.h"
-#include "cli/admission/issued.h"
 #include "seal/scope.h"
 #include "wire/vouching.h"
 
 #include <string.h>
 #include <time.h>
-
-/* --- signing --------------------------------------------------------------------------------- */
 
 /* Whether a name may match: names are all of these letters, and no other sign stands for something. */
 static bool is_pattern_of_names(const char *pattern)
@@ -178,53 +173,6 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 	return got == KITH_EXIT_YES ? judge_scope(c, &own, v) : got;
 }
 
-enum kith_exit kith_vouch_sign_record(struct kith_cli *c, const struct kith_authority_file *authority,
-				      uint8_t *record, size_t len)
-{
-	const size_t signed_len = len - KITH_RECORD_SIG;
-	struct kith_identity key;
-	struct kith_cid cid;
-	const enum kith_exit got = kith_admit_unlock(c, authority, &key);
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_cid_make(&cid, authority->cluster);
-	kith_authority_id(record + 4, key.pk); /* the owner's place (wire/record.h) */
-	kith_sign(&key, KITH_LABEL_RECORD, &cid, record, signed_len, record + signed_len);
-	kith_wipe(&key, sizeof(key));
-	return KITH_EXIT_YES;
-}
-
-static enum kith_exit sign(struct kith_cli *c, const struct kith_authority_file *authority,
-			   const struct kith_vouching *v, uint32_t above, const char *renewer,
-			   struct kith_vouching_line *line)
-{
-	const uint32_t now = (uint32_t)time(NULL);
-	struct kith_record_head h = {.kind = KITH_RECORD_VOUCH, .seq = now > above ? now : above + 1,
-				     .expires = v->until};
-	struct kith_issued what = {.what = (v->flags & KITH_VOUCH_TICKET) != 0 ? "ticket" : "vouched",
-				   .name = v->name, .zone = v->zone, .services = v->services,
-				   .until = v->until, .delegation = line};
-	uint8_t body[KITH_VOUCHING_MAX], record[KITH_RECORD_MAX];
-	size_t len = sizeof(body);
-	enum kith_exit got;
-
-	if (kith_vouching_body_write(v, body, &len) != 0 ||
-	    kith_record_write(&h, (struct kith_bytes){body, len}, record) != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "a pattern has an invalid character: use a-z, 0-9, '.', '-', '*' and "
-				     "'?'");
-	got = kith_vouch_sign_record(c, authority, record, h.len);
-	memcpy(line->bytes, record, h.len);
-	line->len = h.len;
-	kith_authority_id(what.id.b, v->key);
-	if (renewer != NULL) {
-		what.what = "renewer";
-		what.name = renewer;
-	}
-	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &what) : got;
-}
-
 /* Of two words by one authority for one key that which lasts longer counts (core/trust/words.h). */
 enum kith_exit kith_vouch_check_end(struct kith_cli *c, const struct kith_authority_file *authority,
 				    struct kith_vouching *v, uint32_t former_until_s)
@@ -244,82 +192,6 @@ enum kith_exit kith_vouch_check_end(struct kith_cli *c, const struct kith_author
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_short", hint,
 			     "the existing delegation lasts longer and cannot be shortened: raise --days, "
 			     "or retire it and delegate to a new authority");
-}
-
-void kith_vouch_path(const struct kith_authority_file *authority, const uint8_t key[KITH_KEY_LEN],
-		     struct kith_idfile *f)
-{
-	f->authority_count = authority->anchor_count;
-	memcpy(f->authorities, authority->anchors, sizeof(f->authorities));
-	if (authority->anchor_count == 0)
-		memcpy(f->authorities[f->authority_count++], key, KITH_KEY_LEN);
-	f->vouching_count = authority->vouching_count;
-	memcpy(f->vouchings, authority->vouchings, sizeof(f->vouchings));
-}
-
-bool kith_vouch_is_retired(const struct kith_cli *c, const struct kith_mid *id)
-{
-	struct kith_cli unreported = *c; /* there need not be a kithd here */
-	char text[2 * 16 + 1];
-	struct kith_reply r;
-	bool is_retired;
-
-	kith_hex_write(id->b, sizeof(id->b), text);
-	kith_reply_init(&r);
-	is_retired = kith_vouch_ask(&unreported, NULL, &r) == KITH_EXIT_YES &&
-		     kith_reply_bool(kith_vouch_find(&r, text), "retired", false);
-	kith_reply_fini(&r);
-	return is_retired;
-}
-
-enum kith_exit kith_vouch_refuse_retired(struct kith_cli *c, const struct kith_mid *id)
-{
-	char text[2 * 16 + 1];
-
-	kith_hex_write(id->b, sizeof(id->b), text);
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
-			     "use the file of its heir, which kith authority list names, or create one\n"
-			     "under a new name: kith authority vouch NAME, or pool NAME",
-			     "authority %s is retired permanently", text);
-}
-
-enum kith_exit kith_vouch_check_retired(struct kith_cli *c, const uint8_t key[KITH_KEY_LEN])
-{
-	struct kith_mid id;
-
-	kith_authority_id(id.b, key);
-	return kith_vouch_is_retired(c, &id) ? kith_vouch_refuse_retired(c, &id) : KITH_EXIT_YES;
-}
-
-enum kith_exit kith_vouch_sign(struct kith_cli *c, const struct kith_authority_file *authority,
-			       const struct kith_vouching *v, uint32_t former_s,
-			       const char *renewer, struct kith_idfile *f)
-{
-	struct kith_identity key;
-	enum kith_exit got = kith_admit_unlock(c, authority, &key);
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	memset(f, 0, sizeof(*f));
-	kith_vouch_path(authority, key.pk, f);
-	got = kith_vouch_check_retired(c, key.pk);
-	if (got == KITH_EXIT_YES)
-		got = kith_current_scope_check_delegate(c, authority, v);
-	kith_wipe(&key, sizeof(key));
-	if (got != KITH_EXIT_YES)
-		return got;
-	if (f->vouching_count == KITH_VOUCHINGS_MAX)
-		return kith_cli_fail(c, KITH_EXIT_REFUSED, "too_deep",
-				     "use an authority closer to the root; if those are retired, move to a "
-				     "new one:\nsee LOSING THE AUTHORITY in kith-admission(7)",
-				     "the delegation chain is already at its limit of %d",
-				     KITH_VOUCHINGS_MAX);
-	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
-	memcpy(f->cluster_keys, authority->cluster_keys, sizeof(f->cluster_keys));
-	f->cluster_key_count = authority->cluster_key_count;
-	memcpy(f->seeds, authority->seeds, sizeof(f->seeds));
-	f->seed_count = authority->seed_count;
-	return sign(c, authority, v, former_s, renewer, &f->vouchings[f->vouching_count++]);
 }
 
 /* --- judging --------------------------------------------------------------------------------- */
@@ -370,88 +242,6 @@ enum kith_exit kith_vouch_narrow(struct kith_cli *c, const struct kith_authority
 					     cert->name, kith_scope_fault_text(fault));
 	}
 	return KITH_EXIT_YES;
-}
-
-/* --- with kithd ------------------------------------------------------------------------------ */
-
-enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_line *line)
-{
-	char hex[2 * KITH_VOUCHING_MAX + 1];
-	struct kith_reply r;
-	enum kith_exit got;
-
-	kith_hex_write(line->bytes, line->len, hex);
-	got = kith_ask_plain(c, "kith.vouch", "vouching", hex, &r);
-	kith_reply_fini(&r);
-	return got;
-}
-
-enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line,
-				      bool *is_told)
-{
-	struct kith_cli asking = *c;
-	const struct kith_failure *f = &asking.failure;
-	enum kith_exit got;
-
-	asking.is_change = true; /* a failure then has an outcome */
-	got = kith_vouch_tell(&asking, line);
-	*is_told = got == KITH_EXIT_YES;
-	if (f->outcome != NULL && (strcmp(f->outcome, "done") == 0 || strcmp(f->outcome, "unknown") == 0)) {
-		c->failure = *f;
-		return got;
-	}
-	if (got != KITH_EXIT_YES && got != KITH_EXIT_UNREACHABLE)
-		kith_cli_say(c, "The local kithd did not accept the delegation: %s\n  %s", f->message, f->hint);
-	return KITH_EXIT_YES;
-}
-
-enum kith_exit kith_vouch_ask(struct kith_cli *c, const char *by, struct kith_reply *r)
-{
-	struct kith_ask q;
-
-	kith_ask_init(&q);
-	if (by != NULL)
-		kith_write_key_text(&q.w, "by", by);
-	return kith_ask(&q, c, "kith.authorities", r);
-}
-
-struct kith_value kith_vouch_find(struct kith_reply *r, const char *id)
-{
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
-	struct kith_value a, found = {.tree = NULL};
-
-	while (kith_value_next(&walk, &a)) {
-		if (strcmp(kith_reply_text(r, a, "id", ""), id) != 0)
-			continue;
-		found = a;
-		if (!kith_reply_bool(a, "retired", false))
-			break;
-	}
-	return found;
-}
-
-enum kith_exit kith_vouch_check(struct kith_cli *c, const struct kith_authority_file *authority,
-				const char *name, const char *issuer)
-{
-	char own[2 * 16 + 1];
-	struct kith_reply r;
-	struct kith_mid id;
-	bool may = false;
-	enum kith_exit got = kith_admit_authority_id(c, authority, &id);
-
-	if (got != KITH_EXIT_YES)
-		return got;
-	kith_hex_write(id.b, sizeof(id.b), own);
-	if (*issuer == '\0' || strcmp(own, issuer) == 0)
-		return KITH_EXIT_YES;
-	kith_reply_init(&r);
-	got = kith_vouch_ask(c, NULL, &r);
-	if (got == KITH_EXIT_YES)
-		may = !kith_reply_bool(kith_vouch_find(&r, own), "retired", true);
-	kith_reply_fini(&r);
-	if (got != KITH_EXIT_YES || may)
-		return got;
-	return kith_admit_check_issuer(c, authority, name, issuer);
 }
 
 void kith_vouch_warn_leaves_ticket(struct kith_cli *c, const char *name,

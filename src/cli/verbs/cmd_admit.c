@@ -7,12 +7,9 @@
 
 #include "base/crc.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/current_key.h"
-#include "cli/admission/current_scope.h"
 #include "cli/admission/former.h"
-#include "cli/admission/issued.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/remote.h"
-#include "cli/admission/vouch.h"
 #include "cli/admission/vouch.h"
 #include "cli/host/ssh.h"
 #include "seal/hash.h"
@@ -81,74 +78,56 @@ static void tell(struct kith_cli *c, const struct kith_idfile *f)
 		     f->name, f->name);
 }
 
-static enum kith_exit check_file(struct kith_cli *c, const struct kith_authority_file *authority,
-				 struct kith_admit *m)
-{
-	uint8_t key[KITH_KEY_LEN];
-	enum kith_exit got = kith_admit_identity(c, authority->seed, key, NULL);
-
-	if (got == KITH_EXIT_YES)
-		got = kith_vouch_check_retired(c, key);
-	if (got == KITH_EXIT_YES)
-		got = kith_current_scope_check(c, authority, m);
-	if (got == KITH_EXIT_YES)
-		got = kith_current_scope_limit_dates(c, authority, m);
-	return got == KITH_EXIT_YES ? kith_current_key_check(c, authority) : got;
-}
-
 /* This verb needs no daemon, so the login of KITH_VIA asks no question and may fail. */
-static enum kith_exit check_key(struct kith_cli *c, const struct kith_args *a,
-				const struct kith_authority_file *authority, struct kith_admit *m)
-{
-	struct kith_cli remote = *c;
-	struct kith_ssh ssh;
-
-	if (kith_ssh_open_default(&remote, a, &ssh) != KITH_EXIT_YES)
-		kith_cli_say(c, "warning: the cluster key is unchecked: %s", remote.failure.message);
-	else if (check_file(&remote, authority, m) != KITH_EXIT_YES)
-		c->failure = remote.failure;
-	kith_ssh_close(&remote);
-	return c->failure.exit;
-}
-
-/* A new host has no kithd that could know the limits of an heir, so this asks another member. */
-static enum kith_exit admit_over_ssh(struct kith_cli *c, const struct kith_args *a,
-				     const struct kith_authority_file *authority, struct kith_admit *m)
+static enum kith_exit open_signer(struct kith_cli *c, const struct kith_args *a, struct kith_signer *s)
 {
 	struct kith_cli member = *c;
 	struct kith_ssh ssh;
 
-	if (authority->vouching_count > 0) {
-		if (kith_ssh_open_default(&member, a, &ssh) == KITH_EXIT_YES)
-			(void)kith_current_scope_limit_dates(&member, authority, m);
+	if (kith_ssh_open_default(&member, a, &ssh) != KITH_EXIT_YES) {
+		kith_cli_say(c, "warning: the cluster key is unchecked, and so are revocations: %s",
+			     member.failure.message);
 		kith_ssh_close(&member);
+		member = *c;
 	}
-	return kith_remote_admit(c, a, authority, m);
+	if (kith_signer_open(&member, s, false) != KITH_EXIT_YES)
+		c->failure = member.failure;
+	kith_ssh_close(&member);
+	return c->failure.exit;
+}
+
+static enum kith_exit admit_over_ssh(struct kith_cli *c, const struct kith_args *a,
+				     const struct kith_authority_file *authority, struct kith_admit *m)
+{
+	struct kith_signer signer = {.file = authority, .needs_all_revocations = true};
+	enum kith_exit got = open_signer(c, a, &signer);
+
+	if (got == KITH_EXIT_YES)
+		got = kith_remote_admit(c, a, &signer, m);
+	kith_signer_close(&signer);
+	return got;
 }
 
 static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 				 const struct kith_authority_file *authority, struct kith_admit *m)
 {
 	uint8_t seed[KITH_KEY_LEN] = {0};
-	struct kith_signed log = {.all = NULL};
+	struct kith_signer signer = {.file = authority, .only = m};
 	struct kith_idfile file;
-	uint32_t not_after = 0;
 	enum kith_exit got = find_identity(c, a, m, seed);
 
 	if (got == KITH_EXIT_YES)
-		got = check_key(c, a, authority, m);
-	if (got == KITH_EXIT_YES && kith_issued_mentions(authority, m))
-		got = kith_signed_read(c, authority, &log);
+		got = open_signer(c, a, &signer);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_member(c, authority, m, &file, &not_after);
+		got = kith_gate_certify(c, &signer, m, true, &file);
 	if (got == KITH_EXIT_YES) {
 		file.has_identity = !kith_args_has(a, "key");
 		memcpy(file.identity, seed, sizeof(seed));
-		got = kith_admit_print(c, m, &file, not_after, kith_former_warn_host(c, &log, &file));
+		got = kith_admit_print(c, m, &file, kith_former_warn_host(c, &signer.log, &file));
 		tell(c, &file);
 		kith_idfile_wipe(&file);
 	}
-	kith_signed_fini(&log);
+	kith_signer_close(&signer);
 	kith_wipe(seed, sizeof(seed));
 	return got;
 }

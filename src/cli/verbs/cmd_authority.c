@@ -6,7 +6,7 @@
 #include "cli/rpc/ask.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/former.h"
-#include "cli/admission/impact.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/passphrase.h"
 #include "cli/admission/pool.h"
 #include "cli/admission/renewer_new.h"
@@ -81,10 +81,11 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 /* A file that is there is written anew, with the scope in it. So it must be of one that was vouched for in
  * this cluster before, and not of who signs, or of one above it: that would lose its own rights. */
 static enum kith_exit judge_file(struct kith_cli *c, const char *path, const struct kith_authority_file *f,
-				 const uint8_t key[KITH_KEY_LEN],
-				 const struct kith_authority_file *authority)
+				 const uint8_t key[KITH_KEY_LEN], const struct kith_signer *s)
 {
+	const struct kith_authority_file *authority = s->file;
 	const char *hint = "choose another NAME";
+	struct kith_mid id;
 	struct kith_vouching v;
 
 	if (strcmp(f->cluster, authority->cluster) != 0)
@@ -96,8 +97,9 @@ static enum kith_exit judge_file(struct kith_cli *c, const char *path, const str
 			return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
 					     "%s belongs to the signing authority or to one above it",
 					     path);
+	kith_authority_id(id.b, key);
 	if (f->vouching_count > 0)
-		return kith_vouch_check_retired(c, key);
+		return kith_gate_check_retired(c, s, &id);
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "exists", hint,
 			     "%s already exists and belongs to a root authority", path);
 }
@@ -154,19 +156,30 @@ static enum kith_exit write_file(struct kith_cli *c, const char *path, bool is_n
 	return got;
 }
 
+/* Gives *v the end and the limits that an existing key keeps. */
+static enum kith_exit follow_former(struct kith_cli *c, const struct kith_args *a,
+				    const struct kith_signer *s, const struct kith_authority_file *f,
+				    struct kith_former *former, struct kith_vouching *v)
+{
+	kith_former_delegate(s, f, former);
+	if (kith_vouch_check_end(c, s->file, v, former->rival.scope.until) != KITH_EXIT_YES ||
+	    kith_former_check_delivered(c, a, f->path, former, v) != KITH_EXIT_YES)
+		return c->failure.exit;
+	kith_former_keep(c, a, f->path, &former->newest, v);
+	return KITH_EXIT_YES;
+}
+
 /* A new scope expels the hosts outside it. Without a daemon, only the delegate's signing log shows them. */
-static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
-				  const struct kith_authority_file *authority,
+static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a, struct kith_signer *s,
 				  const struct kith_authority_file *f, const struct kith_vouching *v,
-				  struct kith_impact **x)
+				  struct kith_impact *x)
 {
 	struct kith_signed log = {.all = NULL};
 	struct kith_vouching former = kith_vouch_own_scope(f);
 	const struct kith_delegation *listed;
 	struct kith_mid id;
-	enum kith_exit got;
+	enum kith_exit got = kith_signer_need_kithd(c, s);
 
-	got = kith_impact_open(c, authority, NULL, x);
 	if (c->via == NULL && (got == KITH_EXIT_UNREACHABLE || got == KITH_EXIT_FORBIDDEN)) {
 		memset(&c->failure, 0, sizeof(c->failure));
 		kith_cli_say(c, "warning: no kithd is reachable to list the hosts that the new scope would expel");
@@ -176,21 +189,21 @@ static enum kith_exit check_hosts(struct kith_cli *c, const struct kith_args *a,
 		return got;
 	}
 	kith_authority_id(id.b, v->key);
-	listed = kith_chain_find(&(*x)->before, &(*x)->before.own, &id);
+	listed = kith_chain_find(&s->chain, &s->chain.own, &id);
 	if (listed != NULL)
 		former = listed->scope;
 	else
-		kith_chain_delegate(&(*x)->before, &(*x)->before.own, &former);
-	kith_chain_delegate(&(*x)->after, &(*x)->before.own, v);
+		kith_chain_delegate(&s->chain, &s->chain.own, &former);
+	kith_chain_delegate(&x->after, &s->chain.own, v);
 	got = kith_signed_read(c, f, &log);
 	if (got == KITH_EXIT_YES)
-		got = kith_impact_find(c, *x, &log, &id);
+		got = kith_impact_find(c, x, &log, &id);
 	kith_signed_fini(&log);
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (kith_limits_widened(kith_limits_of_scope(v), kith_limits_of_scope(&former)) == 0)
-		(*x)->lacks_members = false; /* no narrowing, so it expels nobody */
-	return kith_impact_check(c, *x, kith_args_has(a, "expel"),
+		x->lacks_members = false; /* no narrowing, so it expels nobody */
+	return kith_impact_check(c, x, kith_args_has(a, "expel"),
 				 "repeat every scope flag that they need, and --vouches if a key below signed\n"
 				 "or first renew each with a file that keeps it: kith renew NODE --authority FILE\n"
 				 "or use --expel to expel them");
@@ -229,30 +242,23 @@ static enum kith_exit tell_vouched(struct kith_cli *c, const char *path, const s
 	return KITH_EXIT_YES;
 }
 
-/* A kithd that lists the delegate uses the former scope until it accepts the new one. */
-static bool is_listed(struct kith_impact *x, const struct kith_mid *id)
-{
-	char text[KITH_ID_TEXT];
-
-	kith_hex_write(id->b, sizeof(id->b), text);
-	return x != NULL && kith_vouch_find(&x->known, text).tree != NULL;
-}
-
 static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_file *f,
 			      const struct kith_mid *id, struct kith_impact *x, bool is_narrowed,
 			      bool may_expel, bool *is_told)
 {
+	/* A kithd that lists the delegate uses the former scope until it accepts the new one. */
+	const bool is_listed = kith_vouch_find(&x->signer->known, id).tree != NULL;
 	struct kith_spread spread = {.may_stop = false};
 	enum kith_exit got = KITH_EXIT_YES;
 
-	if (x != NULL && x->known.is_complete && x->count > 0)
+	if (x->signer->known.is_complete && x->count > 0)
 		got = kith_spread_begin(c, x, id, &spread);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_is_pool_file(f) || is_listed(x, id) || (is_narrowed && c->via != NULL)
+		got = kith_vouch_is_pool_file(f) || is_listed || (is_narrowed && c->via != NULL)
 			      ? kith_vouch_tell(c, last_of(f))
 			      : kith_vouch_try_to_tell(c, last_of(f), is_told);
 	/* An extension can wait for the other members. Only --expel tells a repeated narrowing from one. */
-	if (got == KITH_EXIT_YES && *is_told && (is_narrowed || (may_expel && is_listed(x, id))))
+	if (got == KITH_EXIT_YES && *is_told && (is_narrowed || (may_expel && is_listed)))
 		got = kith_spread_check(c, &spread, "new scope");
 	if (got == KITH_EXIT_YES && !*is_told && is_narrowed)
 		fputs("kith: warning: the cluster keeps the former scope, and expels nobody yet\n"
@@ -262,13 +268,13 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_authority_fi
 }
 
 /* The hosts of an unused ticket, and the next renewals, are not among those that check_hosts() finds. */
-static void warn_of_keys_below(struct kith_cli *c, const struct kith_impact *x, const struct kith_mid *id,
+static void warn_of_keys_below(struct kith_cli *c, const struct kith_signer *s, const struct kith_mid *id,
 			       const struct kith_vouching *v)
 {
 	char hex[KITH_ID_TEXT];
 
-	for (size_t i = 0; x != NULL && i < x->before.count; i++) {
-		const struct kith_delegation *d = &x->before.all[i];
+	for (size_t i = 0; i < s->chain.count; i++) {
+		const struct kith_delegation *d = &s->chain.all[i];
 		const char *flag = (v->flags & KITH_VOUCH_VOUCHES) == 0 ? "--vouches"
 									: kith_vouch_excess(v, &d->scope);
 
@@ -284,19 +290,19 @@ static void warn_of_keys_below(struct kith_cli *c, const struct kith_impact *x, 
 }
 
 /* Members accept a host that any parent of its signer allows. */
-static void warn_of_other_parents(struct kith_cli *c, const struct kith_impact *x,
+static void warn_of_other_parents(struct kith_cli *c, const struct kith_signer *s,
 				  const struct kith_mid *id, const struct kith_vouching *v)
 {
 	char hex[KITH_ID_TEXT], text[KITH_LIMITS_TEXT];
 
-	for (size_t i = 0; x != NULL && i < x->before.count; i++) {
-		const struct kith_delegation *d = &x->before.all[i];
+	for (size_t i = 0; i < s->chain.count; i++) {
+		const struct kith_delegation *d = &s->chain.all[i];
 		const struct kith_limits other = kith_limits_of_scope(&d->scope);
 		const kith_limit_set wider = kith_limits_widened(kith_limits_of_scope(v), other);
 
 		if (wider == 0 || d->is_retired || !kith_same_id(&d->id, id) ||
-		    kith_same_id(&d->by, &x->before.own) ||
-		    !kith_chain_is_above(&x->before, NULL, &d->by))
+		    kith_same_id(&d->by, &s->chain.own) ||
+		    !kith_chain_is_above(&s->chain, NULL, &d->by))
 			continue;
 		kith_hex_write(d->by.b, sizeof(d->by.b), hex);
 		fprintf(c->err,
@@ -335,21 +341,21 @@ static void warn_of_succession(struct kith_cli *c, const struct kith_authority_f
 			f->path, kith_admit_date(v->until, date));
 }
 
-static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
-			    const struct kith_authority_file *authority)
+static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a, struct kith_signer *s)
 {
 	struct kith_authority_file f = {.seed_count = 0};
-	struct kith_impact *impact = NULL;
+	struct kith_impact impact;
 	struct kith_authority_lock lock;
 	char path[KITH_NAME_MAX + 16];
 	struct kith_former former = {.rival.signed_s = 0};
 	struct kith_vouching v;
+	struct kith_grant grant = {.scope = &v};
 	kith_limit_set widened = 0;
 	struct kith_idfile given;
 	struct kith_mid id;
 	const bool is_pool = strcmp(a->operands[0], "pool") == 0;
 	bool is_new = false, is_told = true;
-	enum kith_exit got = read_scope(c, a, authority, &v);
+	enum kith_exit got = read_scope(c, a, s->file, &v);
 
 	if (got == KITH_EXIT_YES &&
 	    (a->operand_count != 2 || !kith_name_is_valid(a->operands[1], KITH_NAME_MAX)))
@@ -361,23 +367,22 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	snprintf(path, sizeof(path), "%s.%s", a->operands[1], is_pool ? "pool" : "authority");
 	got = kith_admit_lock_file(c, path, &lock);
 	if (got == KITH_EXIT_YES)
+		got = kith_signer_open(c, s, false);
+	kith_impact_init(&impact, s);
+	if (got == KITH_EXIT_YES)
 		got = open_file(c, path, &f, v.key, &is_new);
 	if (got == KITH_EXIT_YES && !is_new)
-		got = judge_file(c, path, &f, v.key, authority);
+		got = judge_file(c, path, &f, v.key, s);
 	snprintf(f.path, sizeof(f.path), "%s", path);
-	if (got == KITH_EXIT_YES)
-		got = is_new ? kith_former_warn_new(c, authority, &v)
-			     : kith_former_delegate(c, authority, &f, &former);
-	if (got == KITH_EXIT_YES)
-		got = kith_vouch_check_end(c, authority, &v, former.rival.scope.until);
+	if (got == KITH_EXIT_YES && is_new)
+		kith_former_warn_new(c, s, &v);
+	else if (got == KITH_EXIT_YES)
+		got = follow_former(c, a, s, &f, &former, &v);
 	if (got == KITH_EXIT_YES && !is_new)
-		got = kith_former_check_delivered(c, a, path, &former, &v);
-	if (got == KITH_EXIT_YES && !is_new) {
-		kith_former_keep(c, a, path, &former.newest, &v);
-		got = check_hosts(c, a, authority, &f, &v, &impact);
-	}
+		got = check_hosts(c, a, s, &f, &v, &impact);
+	grant.former_s = (uint32_t)former.rival.signed_s;
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, authority, &v, (uint32_t)former.rival.signed_s, NULL, &given);
+		got = kith_gate_delegate(c, s, &grant, &given);
 	if (got == KITH_EXIT_YES) {
 		endow(&f, &given);
 		if (is_new && !is_pool) /* a timer uses a pool's file */
@@ -388,27 +393,25 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a,
 	kith_authority_unlock(&lock);
 	if (got == KITH_EXIT_YES && !is_new)
 		widened = kith_former_warn_delegate(c, path, &former, &v);
-	if (got == KITH_EXIT_YES && impact != NULL && impact->count > 0)
+	if (got == KITH_EXIT_YES && impact.count > 0)
 		kith_cli_say(c, "A wider scope could let these hosts return. To prevent that: kith revoke ID");
 	if (got == KITH_EXIT_YES && !is_pool && (v.flags & KITH_VOUCH_VOUCHES) != 0)
-		warn_of_succession(c, &f, &v, authority);
+		warn_of_succession(c, &f, &v, s->file);
 	kith_authority_id(id.b, v.key);
 	if (got == KITH_EXIT_YES) {
-		warn_of_keys_below(c, impact, &id, &v);
-		warn_of_other_parents(c, impact, &id, &v);
+		warn_of_keys_below(c, s, &id, &v);
+		warn_of_other_parents(c, s, &id, &v);
+		got = publish(c, &f, &id, &impact, !is_new && kith_former_is_narrowed(&former, &v),
+			      kith_args_has(a, "expel"), &is_told);
 	}
 	if (got == KITH_EXIT_YES)
-		got = publish(c, &f, &id, impact, !is_new && kith_former_is_narrowed(&former, &v),
-			      kith_args_has(a, "expel"), &is_told);
-	if (got == KITH_EXIT_YES)
-		got = tell_vouched(c, path, &id, &v, impact, widened, is_told);
-	kith_impact_close(impact);
+		got = tell_vouched(c, path, &id, &v, &impact, widened, is_told);
+	kith_impact_fini(&impact);
 	kith_authority_wipe(&f);
 	return got;
 }
 
-static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
-				  const struct kith_authority_file *authority)
+static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a, struct kith_signer *s)
 {
 	const char *name = a->operand_count > 1 ? a->operands[1] : NULL;
 	struct kith_new_renewer renewer = {.options = a, .name = name};
@@ -420,8 +423,10 @@ static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
 	if (name != NULL && !kith_name_is_valid(name, KITH_NAME_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use the name of the renewer's host",
 				     "'%s' is not a valid name for a renewer", name);
-	got = read_scope(c, a, authority, &renewer.scope);
-	return got == KITH_EXIT_YES ? kith_renewer_create(c, authority, &renewer) : got;
+	got = read_scope(c, a, s->file, &renewer.scope);
+	if (got == KITH_EXIT_YES)
+		got = kith_signer_open(c, s, false);
+	return got == KITH_EXIT_YES ? kith_renewer_create(c, s, &renewer) : got;
 }
 
 /* --- list ------------------------------------------------------------------------------------ */
@@ -478,10 +483,9 @@ static enum kith_exit list(struct kith_cli *c, const char *beside)
 	struct kith_reply r;
 	struct kith_value a;
 	struct kith_table t;
-	enum kith_exit got;
+	struct kith_mid id;
+	enum kith_exit got = kith_ask_plain(c, "kith.authorities", NULL, NULL, &r);
 
-	kith_reply_init(&r);
-	got = kith_vouch_ask(c, NULL, &r);
 	if (got != KITH_EXIT_YES || c->json) {
 		if (got == KITH_EXIT_YES)
 			got = kith_answer_value(c, r.root);
@@ -501,7 +505,7 @@ static enum kith_exit list(struct kith_cli *c, const char *beside)
 				       label_of(&labels, kith_reply_text(&r, a, "id", ""))};
 
 		/* kithd lists a key once for each path to it, and one valid path keeps it in force. */
-		if (is_retired && kith_vouch_find(&r, cells[0]).at != a.at)
+		if (is_retired && kith_vouch_read_id(a, "id", &id) && kith_vouch_find(&r, &id).at != a.at)
 			continue;
 		snprintf(hosts, sizeof(hosts), "%llu", (unsigned long long)kith_reply_uint(a, "members", 0));
 		snprintf(until, sizeof(until), "%s", kith_reply_text(&r, a, "until", "")); /* the day */
@@ -521,6 +525,7 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 	const bool lists = strcmp(a->operands[0], "list") == 0;
 	const int operands_max = lists ? 1 : 2;
 	struct kith_authority_file authority;
+	struct kith_signer signer = {.file = &authority};
 	enum kith_exit got;
 
 	if (strcmp(a->operands[0], "seeds") == 0)
@@ -537,9 +542,10 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = vouches	? vouch(c, a, &authority)
+	got = vouches	? vouch(c, a, &signer)
 	      : retires ? kith_retire_run(c, a, &authority)
-			: add_renewer(c, a, &authority);
+			: add_renewer(c, a, &signer);
+	kith_signer_close(&signer);
 	kith_authority_wipe(&authority);
 	return got;
 }

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/common/answer.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/install.h"
 #include "cli/admission/issued.h"
 #include "cli/admission/passphrase.h"
@@ -149,12 +150,11 @@ static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 	struct kith_authority_file own = *authority;
 	uint8_t seed[KITH_KEY_LEN];
 	struct kith_idfile file;
-	uint32_t not_after;
 	enum kith_exit got = kith_install_own_identity(in, c, seed, m->identity);
 
 	own.seed_count = 0;
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_member(c, &own, m, &file, &not_after);
+		got = kith_gate_certify_founder(c, &own, m, &file);
 	if (got == KITH_EXIT_YES) {
 		got = kith_install_file(in, c, &file, &e);
 		if (e.plan.verdict == KITH_PLAN_ADMITTED && strcmp(e.installed.name, m->name) == 0) {

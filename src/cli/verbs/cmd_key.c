@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "cli/admission/admit.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/current_key.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/rotation.h"
 #include "cli/admission/running.h"
 #include "cli/rpc/ask.h"
@@ -374,6 +374,7 @@ static enum kith_exit read_source(struct kith_cli *c, const char *path, struct k
 static enum kith_exit copy(struct kith_cli *c, struct ring *k, const char *path)
 {
 	enum kith_exit got = read_source(c, path, &k->id);
+	struct kith_signer signer = {.file = &k->authority};
 	struct kith_cli unreported = *c;
 	char id[ID_TEXT];
 
@@ -386,12 +387,14 @@ static enum kith_exit copy(struct kith_cli *c, struct ring *k, const char *path)
 	memcpy(k->keys, k->id.cluster_keys, sizeof(k->id.cluster_keys));
 	*k->count = k->id.cluster_key_count;
 	kith_key_id(k->keys[0], id);
-	got = kith_current_key_check(&unreported, &k->authority);
-	if (got != KITH_EXIT_YES)
-		return kith_cli_fail(c, got, "outdated_key",
-				     "copy from the current file, and name the outdated one with --authority",
-				     "kithd does not accept the cluster key of %s; nothing changed", path);
-	got = change(c, k);
+	got = kith_signer_ask(c, &signer, false);
+	if (got == KITH_EXIT_YES && kith_gate_check_keys(&unreported, &signer) != KITH_EXIT_YES)
+		got = kith_cli_fail(c, KITH_EXIT_REFUSED, "outdated_key",
+				    "copy from the current file, and name the outdated one with --authority",
+				    "kithd does not accept the cluster key of %s; nothing changed", path);
+	kith_signer_close(&signer);
+	if (got == KITH_EXIT_YES)
+		got = change(c, k);
 	if (got == KITH_EXIT_YES)
 		say_added(c, k, id, true, false);
 	return got;

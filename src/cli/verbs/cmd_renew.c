@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
 #include "cli/admission/confirm.h"
-#include "cli/admission/current_key.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/current_scope.h"
 #include "cli/admission/former.h"
 #include "cli/admission/issued.h"
@@ -51,16 +51,13 @@ static const struct kith_flag kith_renew_flags[] = {
 struct run {
 	struct kith_cli *c;
 	const struct kith_args *a;
-	struct kith_authority_file authority;
-	struct kith_chain *chain; /* owned */
+	struct kith_signer *signer;
+	struct kith_chain *chain; /* the signer's */
 	struct kith_vouching scope; /* the file's, but it ends with the cluster's path to it */
-	uint16_t hours_max;
-	struct kith_signed log;
 	struct kith_mid *listed; /* owned: all members; NULL if the command names some */
 	size_t listed_count;
 	struct kith_confirm confirm;
 	kith_limit_set widened; /* by --install */
-	struct kith_reply authorities; /* kithd's list; empty if the signing log is the source */
 	unsigned long within_days;
 	bool is_auto, is_all;
 	struct kith_delivery *sent; /* owned */
@@ -74,7 +71,6 @@ struct signed_one {
 	struct kith_certificate old;
 	struct kith_admit what;
 	struct kith_idfile file;
-	uint32_t not_after;
 	kith_limit_set widened;
 	bool leaves_ticket;
 };
@@ -142,8 +138,6 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	kith_text_str(&t, (old->rights & KITH_RIGHT_SERVICE) != 0 && !replaces ? old->roles : "");
 	add_services(r, replaces ? "only-service" : "service", &t);
 	m->is_renewal = true;
-	m->until_max_s = r->scope.until;
-	m->hours_max = r->hours_max;
 	m->services = s->services;
 	m->zone = old->zone;
 	m->external |= (old->rights & ~m->withheld & KITH_RIGHT_EXTERNAL) != 0 &&
@@ -158,22 +152,21 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	return kith_admit_check(r->c, m);
 }
 
-static void explain_date(const struct run *r, const struct kith_certificate *old,
-			 const struct signed_one *s)
+static void explain_date(const struct run *r, const struct kith_certificate *old, uint32_t not_after)
 {
 	const struct kith_vouching scope = r->scope;
 	char date[KITH_DATE_TEXT];
 
-	if (s->not_after == scope.until)
+	if (not_after == scope.until)
 		kith_cli_say(r->c,
 			     "%s cannot be renewed beyond %s: this authority's delegation ends then; its "
 			     "parent must delegate again",
 			     old->name, kith_admit_date(scope.until, date));
-	else if (s->not_after / DAY_S <= old->not_after / DAY_S && scope.hours > 0 &&
-		 s->not_after + HOUR_S >= now_ms() / 1000 + (uint64_t)scope.hours * HOUR_S)
+	else if (not_after / DAY_S <= old->not_after / DAY_S && scope.hours > 0 &&
+		 not_after + HOUR_S >= now_ms() / 1000 + (uint64_t)scope.hours * HOUR_S)
 		kith_cli_say(r->c, "%s gets no later date: this authority may sign for %d days at most",
 			     old->name, scope.hours / 24);
-	else if (s->not_after < old->not_after)
+	else if (not_after < old->not_after)
 		kith_cli_say(r->c, "%s gets an earlier date: its certificate lasted until %s; raise --days",
 			     old->name, kith_admit_date(old->not_after, date));
 }
@@ -181,9 +174,11 @@ static void explain_date(const struct run *r, const struct kith_certificate *old
 /* `old` has no bytes if it comes from the signing log. */
 static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct signed_one *s)
 {
-	enum kith_exit got = kith_vouch_check(r->c, &r->authority, old->cert.name, old->issuer);
+	enum kith_exit got = KITH_EXIT_YES;
 	struct kith_certificate renewed;
 
+	if (!kith_vouch_is_accepted(&r->signer->known, &r->chain->own))
+		got = kith_admit_check_issuer(r->c, r->signer->file, old->cert.name, old->issuer);
 	s->old = old->cert;
 	s->leaves_ticket = kith_chain_is_of_ticket(r->chain, &old->cert);
 	if (got == KITH_EXIT_YES && old->len > 0)
@@ -196,37 +191,31 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 				    old->cert.name);
 	if (got == KITH_EXIT_YES)
 		got = merge(r, &s->old, s);
-	if (got == KITH_EXIT_YES && !r->is_all)
-		got = kith_current_scope_check(r->c, &r->authority, &s->what);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_member(r->c, &r->authority, &s->what, &s->file, &s->not_after);
+		got = kith_gate_certify(r->c, r->signer, &s->what, kith_args_has(r->a, "file"), &s->file);
 	if (got != KITH_EXIT_YES)
 		return got;
 	renewed = kith_admit_certificate(&s->file);
 	s->widened = kith_limits_warn(r->c, old->cert.name, kith_limits_of_host(&old->cert),
 				      kith_limits_of_host(&renewed));
-	explain_date(r, &old->cert, s);
+	explain_date(r, &old->cert, renewed.not_after);
 	if (s->leaves_ticket)
 		kith_vouch_warn_leaves_ticket(r->c, old->cert.name, old->cert.identity, old->issuer);
 	return got;
 }
 
-/* Reads the delegations, from the file alone unless `asks`. */
-static enum kith_exit read_chain(struct run *r, bool asks)
+/* Adds the log's entries for the hosts, which are known only now. */
+static enum kith_exit complete_view(struct run *r)
 {
-	enum kith_exit got = asks ? kith_vouch_ask(r->c, NULL, &r->authorities) : KITH_EXIT_YES;
-	struct kith_admit any = {.name = NULL};
+	struct kith_signer *s = r->signer;
+	struct kith_vouching any = {.name = "*", .until = r->scope.until};
+	enum kith_exit got;
 
-	if (got == KITH_EXIT_YES)
-		got = kith_current_scope_limit_dates(r->c, &r->authority, &any);
-	r->scope = kith_vouch_own_scope(&r->authority);
-	r->scope.until = any.until_max_s;
-	r->hours_max = any.hours_max;
-	if (got == KITH_EXIT_YES && asks)
-		got = kith_signed_read_hosts(r->c, &r->authority, r->listed, r->listed_count, &r->log);
-	if (got == KITH_EXIT_YES)
-		got = kith_chain_read(r->c, &r->authority, &r->authorities, r->chain);
-	kith_chain_apply_log(r->chain, &r->log, NULL);
+	(void)kith_current_scope_fit(s, false, &any);
+	r->scope.until = any.until;
+	kith_signed_fini(&s->log);
+	got = kith_signed_read_hosts(r->c, s->file, r->listed, r->listed_count, &s->log);
+	kith_chain_apply_log(r->chain, &s->log, NULL);
 	return got;
 }
 
@@ -235,19 +224,21 @@ static enum kith_exit read_chain(struct run *r, bool asks)
 static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith_listed *old,
 				    struct kith_certificate *former)
 {
-	enum kith_exit got = kith_delivery_find(r->c, name, old);
+	enum kith_exit got = complete_view(r);
 
 	if (got == KITH_EXIT_YES)
-		got = read_chain(r, true);
+		got = kith_signer_need_kithd(r->c, r->signer);
 	if (got == KITH_EXIT_YES)
-		got = kith_delivery_check_prefix(r->c, &r->log, name, old);
+		got = kith_delivery_find(r->c, name, old);
+	if (got == KITH_EXIT_YES)
+		got = kith_signer_check_name(r->c, r->signer, name, old);
 	if (got != KITH_EXIT_NO && got != KITH_EXIT_UNREACHABLE)
 		return got;
 	memset(&r->c->failure, 0, sizeof(r->c->failure));
 	*old = (struct kith_listed){.len = 0};
 	kith_cli_say(r->c, "no reachable kithd lists %s: using the authority's signing log", name);
-	got = kith_issued_find(r->c, &r->authority, name, kith_args_get(r->a, "key"), &old->cert, former);
-	return got == KITH_EXIT_YES ? read_chain(r, false) : got;
+	return kith_issued_find(r->c, r->signer->file, name, kith_args_get(r->a, "key"), &old->cert,
+				former);
 }
 
 static enum kith_exit to_file(struct run *r)
@@ -258,14 +249,12 @@ static enum kith_exit to_file(struct run *r)
 	enum kith_exit got = find_anywhere(r, r->a->operands[0], &old, &former);
 
 	if (got == KITH_EXIT_YES)
-		got = kith_current_key_check(r->c, &r->authority);
-	if (got == KITH_EXIT_YES)
 		got = sign(r, &old, &s);
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (old.len == 0)
 		s.widened |= kith_former_warn_logged(r->c, &former, &s.file, s.widened);
-	got = kith_admit_print(r->c, &s.what, &s.file, s.not_after, s.widened);
+	got = kith_admit_print(r->c, &s.what, &s.file, s.widened);
 	kith_cli_say(r->c,
 		     "The file holds the cluster key and no identity. On %s:\n"
 		     "  systemctl stop kithd && kith join FILE && systemctl start kithd",
@@ -298,7 +287,7 @@ static bool is_auto_due(struct run *r, const struct kith_listed *m)
 	if (!set_auto_dates(r, &m->cert, &(struct kith_admit){.serial = 0}))
 		return false;
 	undated.not_after = 0;
-	if (r->authority.vouching_count > 0 && kith_scope_judge(&scope, &undated) != KITH_SCOPE_NONE) {
+	if (r->signer->file->vouching_count > 0 && kith_scope_judge(&scope, &undated) != KITH_SCOPE_NONE) {
 		kith_cli_say(r->c, "%s is outside this authority's scope: skipped", m->cert.name);
 		return false;
 	}
@@ -327,8 +316,6 @@ static enum kith_exit renew_member(struct run *r, const char *name)
 	struct signed_one s;
 	enum kith_exit got = kith_delivery_find(r->c, name, &d->member);
 
-	if (got == KITH_EXIT_YES)
-		got = kith_delivery_check_prefix(r->c, &r->log, name, &d->member);
 	if (got == KITH_EXIT_NO) {
 		memset(&r->c->failure, 0, sizeof(r->c->failure));
 		return r->is_all ? KITH_EXIT_YES
@@ -336,6 +323,8 @@ static enum kith_exit renew_member(struct run *r, const char *name)
 						 "if the cluster has forgotten it: kith renew NAME --file",
 						 "unknown member %s", name);
 	}
+	if (got == KITH_EXIT_YES)
+		got = kith_signer_check_name(r->c, r->signer, name, &d->member);
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (r->is_all && !kith_chain_is_own(r->chain, &d->member.cert)) {
@@ -392,7 +381,7 @@ static enum kith_exit renew_members(struct run *r)
 	const size_t room = (size_t)r->a->operand_count + r->listed_count;
 
 	if (got == KITH_EXIT_YES)
-		got = read_chain(r, true);
+		got = complete_view(r);
 	r->sent = got == KITH_EXIT_YES ? calloc(room + 1, sizeof(*r->sent)) : NULL;
 	if (got == KITH_EXIT_YES && r->sent == NULL)
 		got = kith_cli_fail_errno(r->c, ENOMEM, NULL, "cannot renew %zu certificates", room);
@@ -414,7 +403,7 @@ static enum kith_exit judge_result(struct run *r)
 					     r->sent[i].member.cert.name);
 	}
 	kith_hex_write(r->chain->principal.b, sizeof(r->chain->principal.b), parent);
-	if (r->is_auto && kith_chain_is_orphaned(r->chain, &r->authorities))
+	if (r->is_auto && !kith_vouch_is_accepted(&r->signer->known, &r->chain->principal))
 		return kith_cli_fail(r->c, KITH_EXIT_CONFIG, "outside_scope",
 				     "replace it with a new renewer; see kith-admission(7)",
 				     "kithd no longer trusts this renewer's parent, authority %s", parent);
@@ -522,26 +511,18 @@ static enum kith_exit read_flags(struct run *r)
 }
 
 static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
-				 const struct kith_authority_file *authority, kith_limit_set widened)
+				 struct kith_signer *signer, kith_limit_set widened)
 {
-	struct run r = {.c = c, .a = a, .chain = calloc(1, sizeof(*r.chain)), .widened = widened};
-	enum kith_exit got;
+	struct run r = {.c = c, .a = a, .signer = signer, .chain = &signer->chain, .widened = widened,
+			.scope = kith_vouch_own_scope(signer->file)};
+	enum kith_exit got = read_flags(&r);
 
-	if (r.chain == NULL)
-		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the authorities");
-	r.authority = *authority;
-	got = read_flags(&r);
-	r.confirm = (struct kith_confirm){.signer = authority, .chain = r.chain, .log = &r.log,
+	r.confirm = (struct kith_confirm){.signer = signer,
 					  .is_auto = r.is_auto, .prefers_log = kith_args_has(a, "from-log"),
 					  .trusts_renewer = kith_args_has(a, "trust-renewer")};
-	kith_reply_init(&r.authorities);
 	if (got == KITH_EXIT_YES)
 		got = kith_args_has(a, "file") ? to_file(&r) : by_cluster(&r);
-	kith_authority_wipe(&r.authority);
-	kith_reply_fini(&r.authorities);
-	kith_signed_fini(&r.log);
 	kith_confirm_fini(&r.confirm);
-	free(r.chain);
 	free(r.listed);
 	free(r.sent);
 	return got;
@@ -550,20 +531,25 @@ static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
 static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args *a)
 {
 	struct run r = {.c = c, .a = a};
+	struct kith_authority_file authority;
+	struct kith_signer signer = {.file = &authority, .only = &kith_signer_no_host};
 	struct kith_authority_lock lock = {.path = NULL};
 	enum kith_exit got = read_flags(&r);
 
 	if (got == KITH_EXIT_YES && r.is_auto)
 		return kith_renewer_each(c, a, renew_with);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_find_authority(c, a, &r.authority);
+		got = kith_admit_find_authority(c, a, &authority);
 	/* Two renewals that start from the same certificate would lose the rights of one. */
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_lock_file(c, r.authority.path, &lock);
+		got = kith_admit_lock_file(c, authority.path, &lock);
 	if (got == KITH_EXIT_YES)
-		got = renew_with(c, a, &r.authority, 0);
+		got = kith_signer_open(c, &signer, !kith_args_has(a, "file"));
+	if (got == KITH_EXIT_YES)
+		got = renew_with(c, a, &signer, 0);
+	kith_signer_close(&signer);
 	kith_authority_unlock(&lock);
-	kith_authority_wipe(&r.authority);
+	kith_authority_wipe(&authority);
 	return got;
 }
 

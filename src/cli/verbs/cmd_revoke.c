@@ -30,7 +30,8 @@ struct target {
 	bool is_below;		      /* its certificate or a log shows that the signer is above it */
 	bool is_unlisted;	      /* kithd has no member for the operand */
 	struct kith_certificate cert; /* of a listed member */
-	struct kith_impact *impact; /* owned */
+	struct kith_signer signer;
+	struct kith_impact impact;
 };
 
 /* No certificate of the authority lasts longer; there may be a newer one than the cluster has seen. */
@@ -43,9 +44,9 @@ static uint32_t longest(void)
  * one has admitted, maybe the whole cluster, would go with it. */
 static enum kith_exit judge_kind(struct kith_cli *c, struct target *t, bool is_ticket)
 {
-	struct kith_reply *r = &t->impact->known;
+	struct kith_reply *r = &t->signer.known;
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
-	const struct kith_chain *chain = &t->impact->before;
+	const struct kith_chain *chain = &t->signer.chain;
 	const struct kith_delegation *own = kith_chain_find(chain, &chain->own, &t->mid);
 	char id[KITH_ID_TEXT];
 	struct kith_value a;
@@ -74,10 +75,9 @@ static enum kith_exit judge_kind(struct kith_cli *c, struct target *t, bool is_t
 }
 
 /* The id comes from a verified certificate, so that kithd cannot choose what is revoked. */
-static enum kith_exit take_member(struct kith_cli *c, const struct kith_authority_file *authority,
-				  const struct kith_listed *m, struct target *t)
+static enum kith_exit take_member(struct kith_cli *c, const struct kith_listed *m, struct target *t)
 {
-	const struct kith_chain *chain = &t->impact->before;
+	const struct kith_chain *chain = &t->signer.chain;
 	struct kith_mid issuer;
 
 	t->mid = m->mid;
@@ -85,13 +85,12 @@ static enum kith_exit take_member(struct kith_cli *c, const struct kith_authorit
 	t->is_below = t->is_heard_of = true;
 	memcpy(issuer.b, m->cert.issuer, sizeof(issuer.b));
 	if (!kith_chain_is_above(chain, &chain->own, &issuer) && !kith_same_id(&chain->own, &issuer))
-		return kith_admit_check_issuer(c, authority, m->cert.name, m->issuer);
+		return kith_admit_check_issuer(c, t->signer.file, m->cert.name, m->issuer);
 	return kith_chain_verify(c, chain, m);
 }
 
 /* A whole id needs no member: it may be gone, or not have come yet. */
-static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file *authority,
-			   const char *name, struct target *t)
+static enum kith_exit find(struct kith_cli *c, const char *name, struct target *t)
 {
 	struct kith_listed m;
 	struct kith_reply r;
@@ -101,7 +100,7 @@ static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file 
 	if (got == KITH_EXIT_YES)
 		got = kith_delivery_read(c, &r, name, &m);
 	if (got == KITH_EXIT_YES)
-		got = kith_delivery_check_prefix(c, &t->impact->log, name, &m);
+		got = kith_signer_check_name(c, &t->signer, name, &m);
 	if (got == KITH_EXIT_YES) {
 		struct kith_value_walk walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
 		struct kith_value other;
@@ -110,7 +109,7 @@ static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file 
 			kith_cli_say(c, "Another member of this name (%s) is not revoked: kith why %s",
 				     kith_reply_text(&r, other, "state", "?"),
 				     kith_reply_text(&r, other, "id", "?"));
-		got = take_member(c, authority, &m, t);
+		got = take_member(c, &m, t);
 	} else if (got == KITH_EXIT_NO &&
 		   kith_hex_read(name, t->mid.b, sizeof(t->mid.b)) == 0) {
 		memset(&c->failure, 0, sizeof(c->failure));
@@ -120,16 +119,15 @@ static enum kith_exit find(struct kith_cli *c, const struct kith_authority_file 
 	return got;
 }
 
-static enum kith_exit find_forgotten(struct kith_cli *c,
-				     const struct kith_authority_file *authority, const char *name,
+static enum kith_exit find_forgotten(struct kith_cli *c, const char *name,
 				     struct target *t)
 {
-	enum kith_exit got = kith_loss_find(c, authority, t->impact, name, &t->mid, &t->is_below);
+	enum kith_exit got = kith_loss_find(c, &t->signer, name, &t->mid, &t->is_below);
 	char id[KITH_ID_TEXT];
 
 	kith_hex_write(t->mid.b, sizeof(t->mid.b), id);
 	if (got == KITH_EXIT_YES)
-		got = find(c, authority, id, t);
+		got = find(c, id, t);
 	if (got == KITH_EXIT_YES && !t->is_unlisted)
 		return kith_cli_fail(c, KITH_EXIT_NO, "not_found",
 				     "use that name if you mean that host", "%s is listed as %s",
@@ -140,14 +138,14 @@ static enum kith_exit find_forgotten(struct kith_cli *c,
 /* An older release let a ticket replace the certificate of a host that this authority had admitted. */
 static enum kith_exit check_hosts(struct kith_cli *c, bool may_expel, struct target *t)
 {
-	struct kith_impact *x = t->impact;
+	struct kith_impact *x = &t->impact;
 	bool is_expected = true;
 	enum kith_exit got;
 
 	kith_chain_retire(&x->after, &(struct kith_revocation){.target = t->mid});
-	got = kith_impact_find(c, x, &x->log, &x->before.own);
+	got = kith_impact_find(c, x, &t->signer.log, &t->signer.chain.own);
 	for (size_t i = 0; i < x->count; i++) {
-		const struct kith_signed_entry *e = kith_signed_find(&x->log, &x->hits[i].id);
+		const struct kith_signed_entry *e = kith_signed_find(&t->signer.log, &x->hits[i].id);
 
 		if (e == NULL || e->cert.serial / 1000 >= x->hits[i].serial / 1000)
 			continue;
@@ -165,7 +163,7 @@ static enum kith_exit check_hosts(struct kith_cli *c, bool may_expel, struct tar
 /* A revocation names only an id, so one that is meant for a ticket would expel a host as well. */
 static enum kith_exit refuse_host(struct kith_cli *c, const char *id, const struct target *t)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &t->mid);
+	const struct kith_signed_entry *e = kith_signed_find(&t->signer.log, &t->mid);
 	struct kith_cli unreported = *c;
 	struct kith_listed m;
 
@@ -181,7 +179,7 @@ static enum kith_exit refuse_host(struct kith_cli *c, const char *id, const stru
  * that was never used and never sent to a kithd. */
 static enum kith_exit find_ticket(struct kith_cli *c, const struct kith_args *a, struct target *t)
 {
-	const struct kith_chain *chain = &t->impact->before;
+	const struct kith_chain *chain = &t->signer.chain;
 	const char *id = a->operands[0];
 	uint32_t until = 0;
 	enum kith_exit got;
@@ -221,7 +219,7 @@ static void advise(struct kith_cli *c, bool is_ticket, const struct target *t)
 					       : "The ticket was unknown here. If it was in use, check "
 						 "the id: see kith authority list");
 	} else {
-		kith_loss_advise(c, t->impact, &t->mid, &t->cert);
+		kith_loss_advise(c, &t->signer, &t->mid, &t->cert);
 	}
 }
 
@@ -253,7 +251,7 @@ static enum kith_exit print_json(struct kith_cli *c, bool is_ticket, const struc
 /* A mistyped id is a valid target, but leaves the intended one in the cluster. */
 static void warn_if_unknown(struct kith_cli *c, const char *name, const struct target *t)
 {
-	const struct kith_signed_entry *e = kith_signed_find(&t->impact->log, &t->mid);
+	const struct kith_signed_entry *e = kith_signed_find(&t->signer.log, &t->mid);
 
 	if (!t->is_heard_of && !t->is_below && e == NULL && strlen(name) == 2 * sizeof(t->mid.b))
 		fprintf(c->err,
@@ -262,8 +260,7 @@ static void warn_if_unknown(struct kith_cli *c, const char *name, const struct t
 			name);
 }
 
-static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket, const struct target *t,
-			   const struct kith_authority_file *authority)
+static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket, const struct target *t)
 {
 	const struct kith_revoking what = {.action = "revoked", .what.target = t->mid, .until_s = t->until,
 					   .is_member = t->cert.not_after > (int64_t)time(NULL),
@@ -272,7 +269,7 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 	enum kith_exit got;
 
 	kith_reply_init(&r);
-	got = kith_revocation_enforce(c, authority, t->impact, &what, &r);
+	got = kith_revocation_enforce(c, &t->impact, &what, &r);
 	if (got == KITH_EXIT_YES && !is_ticket)
 		warn_if_unknown(c, name, t);
 	if (got == KITH_EXIT_YES && c->json) {
@@ -299,20 +296,22 @@ static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args
 {
 	struct kith_authority_file authority;
 	const bool is_ticket = kith_args_has(a, "ticket");
-	struct target t = {.until = longest()};
+	struct target t = {.until = longest(), .signer.file = &authority};
 	enum kith_exit got = kith_admit_find_authority(c, a, &authority);
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	got = kith_impact_open(c, &authority, NULL, &t.impact);
+	got = kith_signer_open(c, &t.signer, true);
+	kith_impact_init(&t.impact, &t.signer);
 	if (got == KITH_EXIT_YES)
-		got = is_ticket ? find_ticket(c, a, &t) : find(c, &authority, a->operands[0], &t);
+		got = is_ticket ? find_ticket(c, a, &t) : find(c, a->operands[0], &t);
 	if (got == KITH_EXIT_NO && t.is_unlisted)
-		got = find_forgotten(c, &authority, a->operands[0], &t);
+		got = find_forgotten(c, a->operands[0], &t);
 	if (got == KITH_EXIT_YES)
-		got = send(c, a->operands[0], is_ticket, &t, &authority);
+		got = send(c, a->operands[0], is_ticket, &t);
 	kith_authority_wipe(&authority);
-	kith_impact_close(t.impact);
+	kith_impact_fini(&t.impact);
+	kith_signer_close(&t.signer);
 	return got;
 }
 

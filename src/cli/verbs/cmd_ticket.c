@@ -8,8 +8,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/admit_io.h"
-#include "cli/admission/current_key.h"
-#include "cli/admission/current_scope.h"
+#include "cli/admission/gate.h"
 #include "cli/admission/pool.h"
 #include "cli/common/answer.h"
 #include "cli/admission/vouch.h"
@@ -97,37 +96,13 @@ static void tell_expiry(struct kith_cli *c, const struct kith_vouching *v, bool 
 				"there.");
 }
 
-/* The socket may belong to another cluster, which knows no signer on the ticket's path. */
-static bool reaches_cluster(struct kith_cli *c, const struct kith_idfile *f)
-{
-	struct kith_record_head h;
-	bool is_known = false;
-	char id[2 * 16 + 1];
-	struct kith_reply r;
-	enum kith_exit got;
-
-	kith_reply_init(&r);
-	got = kith_vouch_ask(c, NULL, &r);
-	for (unsigned i = 0; got == KITH_EXIT_YES && i < f->vouching_count; i++) {
-		if (kith_record_read(f->vouchings[i].bytes, f->vouchings[i].len, &h) != 0)
-			continue;
-		kith_hex_write(h.owner.b, sizeof(h.owner.b), id);
-		is_known |= *kith_reply_text(&r, kith_vouch_find(&r, id), "id", "") != '\0';
-	}
-	kith_reply_fini(&r);
-	memset(&c->failure, 0, sizeof(c->failure));
-	return is_known;
-}
-
 /* Without access to a kithd, the ticket's first host brings the delegations to the cluster. A kithd
  * may refuse those of a replaced authority, so only the ticket's own decides. */
-static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f)
+static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f, bool is_reached)
 {
 	enum kith_exit got = KITH_EXIT_UNREACHABLE;
 	struct kith_failure refusal = {.exit = KITH_EXIT_YES};
-	bool is_reached;
 
-	is_reached = reaches_cluster(c, f);
 	for (unsigned i = 0; is_reached && i < f->vouching_count; i++) {
 		got = kith_vouch_tell(c, &f->vouchings[i]);
 		refusal = c->failure;
@@ -139,21 +114,6 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f)
 	if (got != KITH_EXIT_YES)
 		kith_cli_say(c, "No kithd has confirmed that the cluster can take the ticket.");
 	return KITH_EXIT_YES;
-}
-
-/* Each heir lengthens the path of an inherited key, which that key's file does not show. */
-static enum kith_exit check_chain(struct kith_cli *c, const struct kith_vouching *v)
-{
-	struct kith_mid id;
-
-	kith_authority_id(id.b, v->key);
-	if (!kith_vouch_is_retired(c, &id))
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
-			     "use the file of the current heir; see REPLACING AN AUTHORITY in kith-admission(7)",
-			     "the cluster cannot take the ticket: its chain has a retired authority, "
-			     "or more than %d delegations through the heirs",
-			     KITH_VOUCHINGS_MAX);
 }
 
 static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, const struct kith_idfile *f,
@@ -190,6 +150,7 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, c
 static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_authority_file authority;
+	struct kith_signer signer = {.file = &authority, .only = &kith_signer_no_host};
 	uint8_t seed[KITH_KEY_LEN] = {0};
 	struct kith_vouching v;
 	struct kith_idfile f;
@@ -199,9 +160,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 		return got;
 	got = read_scope(c, a, &authority, &v);
 	if (got == KITH_EXIT_YES)
-		got = kith_current_key_check(c, &authority);
-	if (got == KITH_EXIT_YES)
-		got = kith_current_scope_fit_ticket(c, &authority, &v);
+		got = kith_signer_open(c, &signer, false);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_seeds(c, a, &authority);
 	if (got == KITH_EXIT_YES)
@@ -209,17 +168,16 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, seed, v.key, NULL);
 	if (got == KITH_EXIT_YES)
-		got = kith_vouch_sign(c, &authority, &v, 0, NULL, &f);
+		got = kith_gate_delegate(c, &signer, &(struct kith_grant){.scope = &v}, &f);
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
-		got = publish(c, &f);
-		if (got == KITH_EXIT_YES)
-			got = check_chain(c, &v);
+		got = publish(c, &f, kith_signer_reaches_cluster(&signer));
 		if (got == KITH_EXIT_YES)
 			got = print(c, &v, &f, &authority);
 		kith_idfile_wipe(&f);
 	}
+	kith_signer_close(&signer);
 	kith_wipe(seed, sizeof(seed));
 	kith_authority_wipe(&authority);
 	return got;

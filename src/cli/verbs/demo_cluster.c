@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/verbs/demo_cluster.h"
 
+#include "cli/admission/gate.h"
 #include "cli/admission/install.h"
 #include "cli/rpc/ask.h"
 #include "cli/host/spawn.h"
@@ -123,13 +124,12 @@ static enum kith_exit admit(struct kith_demo_cluster *d, struct kith_cli *c, uns
 	struct kith_idfile file;
 	uint8_t seed[KITH_KEY_LEN];
 	struct kith_mid mid;
-	uint32_t not_after;
 	enum kith_exit got = kith_admit_key(c, seed);
 
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_identity(c, seed, m.identity, &mid);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_member(c, authority, &m, &file, &not_after);
+		got = kith_gate_certify_founder(c, authority, &m, &file);
 	if (got == KITH_EXIT_YES) {
 		file.has_identity = true;
 		memcpy(file.identity, seed, sizeof(seed));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/admission/admit.h"
+#include "cli/admission/gate.h"
 #include "host/identity.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -55,16 +55,15 @@ static void an_admitted_member_is_judged_good(void **state)
 	struct kith_admit m = words("web-1");
 	struct kith_certificate cert;
 	struct kith_idfile f;
-	uint32_t not_after;
 	time_t now = time(NULL);
 
 	(void)state;
-	assert_int_equal(kith_admit_member(&cli, &authority, &m, &f, &not_after), KITH_EXIT_YES);
+	assert_int_equal(kith_gate_certify_founder(&cli, &authority, &m, &f), KITH_EXIT_YES);
 	assert_string_equal(f.cluster, "prod");
 	assert_string_equal(f.name, "web-1");
 	assert_int_equal(f.authority_count, 1);
 	assert_memory_equal(f.cluster_keys[0], authority.cluster_keys[0], KITH_KEY_LEN);
-	assert_in_range(not_after, now + 7 * 86400 - 1, now + 7 * 86400 + 60);
+	assert_in_range(kith_admit_certificate(&f).not_after, now + 7 * 86400 - 1, now + 7 * 86400 + 60);
 	assert_true(starts(f, seed, &cert));
 	assert_string_equal(cert.zone, "a");
 	assert_string_equal(cert.roles, "web-* db");
@@ -76,11 +75,10 @@ static void without_services_no_right_to_offer_any(void **state)
 	struct kith_admit m = words("web-1");
 	struct kith_certificate cert;
 	struct kith_idfile f;
-	uint32_t not_after;
 
 	(void)state;
 	m.services = "";
-	assert_int_equal(kith_admit_member(&cli, &authority, &m, &f, &not_after), KITH_EXIT_YES);
+	assert_int_equal(kith_gate_certify_founder(&cli, &authority, &m, &f), KITH_EXIT_YES);
 	assert_true(starts(f, seed, &cert));
 	assert_int_equal(cert.rights & KITH_RIGHT_SERVICE, 0);
 }
@@ -91,10 +89,9 @@ static void what_is_not_ours_is_refused(void **state)
 	struct kith_certificate cert;
 	struct kith_idfile good, f;
 	uint8_t other[KITH_KEY_LEN];
-	uint32_t not_after;
 
 	(void)state;
-	assert_int_equal(kith_admit_member(&cli, &authority, &m, &good, &not_after), KITH_EXIT_YES);
+	assert_int_equal(kith_gate_certify_founder(&cli, &authority, &m, &good), KITH_EXIT_YES);
 	f = good;
 	memcpy(f.cluster, "dev", 4);
 	assert_false(starts(f, seed, &cert));
@@ -143,7 +140,6 @@ static void the_longest_words_still_fit(void **state)
 	char name[KITH_NAME_MAX + 1], zone[KITH_ZONE_MAX + 1], services[KITH_ROLES_MAX + 2];
 	struct kith_admit m = {.name = name, .zone = zone, .services = services, .days = 3650};
 	struct kith_idfile f;
-	uint32_t not_after;
 
 	(void)state;
 	memset(name, 'n', KITH_NAME_MAX);
@@ -153,7 +149,7 @@ static void the_longest_words_still_fit(void **state)
 	memset(services, 's', KITH_ROLES_MAX + 1);
 	services[KITH_ROLES_MAX] = '\0';
 	memcpy(m.identity, key, sizeof(key));
-	assert_int_equal(kith_admit_member(&cli, &authority, &m, &f, &not_after), KITH_EXIT_YES);
+	assert_int_equal(kith_gate_certify_founder(&cli, &authority, &m, &f), KITH_EXIT_YES);
 	assert_int_equal(f.certificate_len, KITH_CERTIFICATE_MAX);
 	services[KITH_ROLES_MAX] = 's';
 	services[KITH_ROLES_MAX + 1] = '\0';
@@ -172,7 +168,8 @@ static void hosts_admitted_at_once_do_not_end_at_once(void **state)
 	for (int i = 0; i < 20; i++) {
 		assert_int_equal(kith_admit_key(&cli, seed), KITH_EXIT_YES);
 		assert_int_equal(kith_admit_identity(&cli, seed, m.identity, NULL), KITH_EXIT_YES);
-		assert_int_equal(kith_admit_member(&cli, &authority, &m, &f, &not_after), KITH_EXIT_YES);
+		assert_int_equal(kith_gate_certify_founder(&cli, &authority, &m, &f), KITH_EXIT_YES);
+		not_after = kith_admit_certificate(&f).not_after;
 		assert_in_range(not_after, now + 370 * day_s, now + 400 * day_s + 60);
 		first = i == 0 || not_after < first ? not_after : first;
 		last = not_after > last ? not_after : last;
