@@ -9,52 +9,38 @@ libkith_cli_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE \
 	-DKITH_CONFIG_DIR='"$(sysconfdir)/kith"' -DKITH_STATE_DIR='"$(localstatedir)/lib/kith"' \
 	-DKITH_RUN_DIR='"$(runstatedir)/kith"' -DKITH_SBIN_DIR='"$(sbindir)"'
 libkith_cli_la_SOURCES = \
-	%D%/admission/admit.c \
-	%D%/admission/admit.h \
-	%D%/admission/admit_io.c \
-	%D%/admission/admit_io.h \
-	%D%/admission/authority_file.c \
-	%D%/admission/authority_file.h \
-	%D%/admission/calls.c \
-	%D%/admission/calls.h \
-	%D%/admission/chain.c \
-	%D%/admission/chain.h \
-	%D%/admission/confirm.c \
-	%D%/admission/confirm.h \
-	%D%/admission/current_scope.c \
-	%D%/admission/current_scope.h \
-	%D%/admission/delivery.c \
-	%D%/admission/delivery.h \
-	%D%/admission/file_failure.c \
-	%D%/admission/file_failure.h \
-	%D%/admission/first_host.c \
-	%D%/admission/first_host.h \
-	%D%/admission/former.c \
-	%D%/admission/former.h \
-	%D%/admission/gate.c \
-	%D%/admission/gate.h \
-	%D%/admission/impact.c \
-	%D%/admission/impact.h \
-	%D%/admission/install.c \
-	%D%/admission/install.h \
-	%D%/admission/issued.c \
-	%D%/admission/issued.h \
-	%D%/admission/keys.c \
-	%D%/admission/keys.h \
-	%D%/admission/limits.c \
-	%D%/admission/limits.h \
-	%D%/admission/log_file.c \
-	%D%/admission/log_file.h \
-	%D%/admission/loss.c \
-	%D%/admission/loss.h \
-	%D%/admission/mend.c \
-	%D%/admission/mend.h \
-	%D%/admission/passphrase.c \
-	%D%/admission/passphrase.h \
+	%D%/admission/file/admit.c \
+	%D%/admission/file/admit.h \
+	%D%/admission/file/admit_io.c \
+	%D%/admission/file/admit_io.h \
+	%D%/admission/file/authority_file.c \
+	%D%/admission/file/authority_file.h \
+	%D%/admission/file/file_failure.c \
+	%D%/admission/file/file_failure.h \
+	%D%/admission/file/keys.c \
+	%D%/admission/file/keys.h \
+	%D%/admission/file/limits.c \
+	%D%/admission/file/limits.h \
+	%D%/admission/file/passphrase.c \
+	%D%/admission/file/passphrase.h \
+	%D%/admission/file/seeds.c \
+	%D%/admission/file/seeds.h \
+	%D%/admission/file/vouch.c \
+	%D%/admission/file/vouch.h \
+	%D%/admission/install/install.c \
+	%D%/admission/install/install.h \
+	%D%/admission/install/running.c \
+	%D%/admission/install/running.h \
+	%D%/admission/log/issued.c \
+	%D%/admission/log/issued.h \
+	%D%/admission/log/log_file.c \
+	%D%/admission/log/log_file.h \
+	%D%/admission/log/log_index.c \
+	%D%/admission/log/log_index.h \
+	%D%/admission/lost_host.c \
+	%D%/admission/lost_host.h \
 	%D%/admission/pool.c \
 	%D%/admission/pool.h \
-	%D%/admission/remote.c \
-	%D%/admission/remote.h \
 	%D%/admission/renewer.c \
 	%D%/admission/renewer.h \
 	%D%/admission/renewer_dates.c \
@@ -69,22 +55,36 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/rotation.h \
 	%D%/admission/rotation_report.c \
 	%D%/admission/rotation_report.h \
-	%D%/admission/running.c \
-	%D%/admission/running.h \
-	%D%/admission/scripted.c \
-	%D%/admission/scripted.h \
-	%D%/admission/seeds.c \
-	%D%/admission/seeds.h \
-	%D%/admission/signed.c \
-	%D%/admission/signed.h \
-	%D%/admission/signer.c \
-	%D%/admission/signer.h \
-	%D%/admission/standing.c \
-	%D%/admission/standing.h \
-	%D%/admission/target.c \
-	%D%/admission/target.h \
-	%D%/admission/vouch.c \
-	%D%/admission/vouch.h \
+	%D%/admission/signer/calls.c \
+	%D%/admission/signer/calls.h \
+	%D%/admission/signer/chain.c \
+	%D%/admission/signer/chain.h \
+	%D%/admission/signer/confirm.c \
+	%D%/admission/signer/confirm.h \
+	%D%/admission/signer/current_scope.c \
+	%D%/admission/signer/current_scope.h \
+	%D%/admission/signer/delivery.c \
+	%D%/admission/signer/delivery.h \
+	%D%/admission/signer/former_scope.c \
+	%D%/admission/signer/former_scope.h \
+	%D%/admission/signer/gate.c \
+	%D%/admission/signer/gate.h \
+	%D%/admission/signer/impact.c \
+	%D%/admission/signer/impact.h \
+	%D%/admission/signer/signer.c \
+	%D%/admission/signer/signer.h \
+	%D%/admission/ssh/first_host.c \
+	%D%/admission/ssh/first_host.h \
+	%D%/admission/ssh/host_steps.c \
+	%D%/admission/ssh/host_steps.h \
+	%D%/admission/ssh/peer_acceptance.c \
+	%D%/admission/ssh/peer_acceptance.h \
+	%D%/admission/ssh/remote.c \
+	%D%/admission/ssh/remote.h \
+	%D%/admission/ssh/repair.c \
+	%D%/admission/ssh/repair.h \
+	%D%/admission/ssh/scripted.c \
+	%D%/admission/ssh/scripted.h \
 	%D%/common/answer.c \
 	%D%/common/answer.h \
 	%D%/common/args.c \

@@ -7,7 +7,7 @@
 #include <config.h>
 
 #include "base/check.h"
-#include "cli/admission/chain.h"
+#include "cli/admission/signer/chain.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len);
 

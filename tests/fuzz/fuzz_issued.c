@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Bytes as a signing log. Cutting off an unfinished entry loses no entry that a reader has seen. */
 #include "base/check.h"
-#include "cli/admission/log_file.h"
+#include "cli/admission/log/log_file.h"
 
 #include <unistd.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/pool.h"
 
-#include "cli/admission/admit_io.h"
-#include "cli/admission/delivery.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/signer/delivery.h"
 #include "cli/common/text.h"
 #include "cli/rpc/pages.h"
 

@@ -3,7 +3,7 @@
 #ifndef KITH_CLI_POOL_H
 #define KITH_CLI_POOL_H
 
-#include "cli/admission/admit.h"
+#include "cli/admission/file/admit.h"
 
 /* Reads --max of a pool or a ticket. */
 enum kith_exit kith_pool_read_max(struct kith_cli *c, const struct kith_args *a,

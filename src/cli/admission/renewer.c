@@ -3,10 +3,10 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/issued.h"
-#include "cli/admission/passphrase.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/file/passphrase.h"
+#include "cli/admission/file/vouch.h"
+#include "cli/admission/log/issued.h"
 #include "cli/host/init_system.h"
 #include "cli/host/place.h"
 

@@ -6,8 +6,8 @@
 #ifndef KITH_CLI_RENEWER_H
 #define KITH_CLI_RENEWER_H
 
-#include "cli/admission/signer.h"
-#include "cli/admission/limits.h"
+#include "cli/admission/file/limits.h"
+#include "cli/admission/signer/signer.h"
 
 /* Sets the default directory of renewers and pools. Returns false if this user has none. */
 bool kith_renewer_directory(const struct kith_cli *c, char path[KITH_PATH_MAX]);

@@ -3,7 +3,7 @@
 #ifndef KITH_CLI_RENEWER_DATES_H
 #define KITH_CLI_RENEWER_DATES_H
 
-#include "cli/admission/admit.h"
+#include "cli/admission/file/admit.h"
 
 /* Returns whether at most a third of the certificate's lifetime is left. */
 bool kith_renewer_is_due(const struct kith_certificate *cert, int64_t now_s);

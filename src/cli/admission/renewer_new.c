@@ -2,10 +2,10 @@
 #include "cli/admission/renewer_new.h"
 
 #include "base/text.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/gate.h"
-#include "cli/admission/former.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/file/vouch.h"
+#include "cli/admission/signer/former_scope.h"
+#include "cli/admission/signer/gate.h"
 #include "cli/common/answer.h"
 
 #include <string.h>

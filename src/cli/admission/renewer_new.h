@@ -3,10 +3,10 @@
 #ifndef KITH_CLI_RENEWER_NEW_H
 #define KITH_CLI_RENEWER_NEW_H
 
-#include "cli/admission/signer.h"
-#include "cli/admission/limits.h"
+#include "cli/admission/file/limits.h"
+#include "cli/admission/signer/signer.h"
 
-/* A new renewer. It keeps the limits of the one that it replaces; see former.h. */
+/* A new renewer. It keeps the limits of the one that it replaces; see former_scope.h. */
 struct kith_new_renewer {
 	const struct kith_args *options;
 	const char *name;		 /* or NULL */

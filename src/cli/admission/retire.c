@@ -3,11 +3,11 @@
 
 #include "base/lifetime.h"
 #include "base/text.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/gate.h"
-#include "cli/admission/passphrase.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/file/passphrase.h"
+#include "cli/admission/file/vouch.h"
 #include "cli/admission/revocation.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/signer/gate.h"
 #include "cli/rpc/ask.h"
 
 #include <time.h>

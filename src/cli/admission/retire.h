@@ -4,7 +4,7 @@
 #ifndef KITH_CLI_RETIRE_H
 #define KITH_CLI_RETIRE_H
 
-#include "cli/admission/admit.h"
+#include "cli/admission/file/admit.h"
 
 enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 			       const struct kith_authority_file *authority);

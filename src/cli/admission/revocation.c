@@ -2,7 +2,7 @@
 #include "cli/admission/revocation.h"
 
 #include "base/text.h"
-#include "cli/admission/gate.h"
+#include "cli/admission/signer/gate.h"
 #include "cli/rpc/ask.h"
 
 #include <time.h>

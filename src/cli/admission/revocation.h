@@ -8,7 +8,7 @@
 #ifndef KITH_CLI_REVOCATION_H
 #define KITH_CLI_REVOCATION_H
 
-#include "cli/admission/impact.h"
+#include "cli/admission/signer/impact.h"
 #include "cli/rpc/reach.h"
 
 struct kith_revoking {

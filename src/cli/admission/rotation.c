@@ -3,9 +3,9 @@
 
 #include "base/duration.h"
 #include "base/text.h"
-#include "cli/admission/gate.h"
+#include "cli/admission/file/vouch.h"
 #include "cli/admission/rotation_report.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/signer/gate.h"
 #include "cli/rpc/ask.h"
 
 #include <time.h>

@@ -2,8 +2,8 @@
 #include "cli/admission/rotation_report.h"
 
 #include "base/text.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/file/vouch.h"
 
 #include <time.h>
 

@@ -4,7 +4,7 @@
 #ifndef KITH_CLI_ROTATION_REPORT_H
 #define KITH_CLI_ROTATION_REPORT_H
 
-#include "cli/admission/signer.h"
+#include "cli/admission/signer/signer.h"
 #include "seal/announcement.h"
 
 enum { KITH_ROTATION_NAMES_TEXT = 400 };

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * `kith admit NAME`: an identity file on standard output, signed with the
- * authority's file. Needs no daemon. With --ssh, see cli/admission/remote.h.
+ * authority's file. Needs no daemon. With --ssh, see cli/admission/ssh/remote.h.
  */
 #include "cli/verbs/verb.h"
 
 #include "base/crc.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/former.h"
-#include "cli/admission/gate.h"
-#include "cli/admission/remote.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/signer/former_scope.h"
+#include "cli/admission/signer/gate.h"
+#include "cli/admission/ssh/remote.h"
+#include "cli/admission/file/vouch.h"
 #include "cli/host/ssh.h"
 #include "seal/hash.h"
 

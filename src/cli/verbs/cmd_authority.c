@@ -4,16 +4,16 @@
 
 #include "base/text.h"
 #include "cli/rpc/ask.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/former.h"
-#include "cli/admission/gate.h"
-#include "cli/admission/passphrase.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/signer/former_scope.h"
+#include "cli/admission/signer/gate.h"
+#include "cli/admission/file/passphrase.h"
 #include "cli/admission/pool.h"
 #include "cli/admission/renewer_new.h"
 #include "cli/admission/retire.h"
 #include "cli/admission/revocation.h"
-#include "cli/admission/seeds.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/seeds.h"
+#include "cli/admission/file/vouch.h"
 
 #include <string.h>
 #include <time.h>

@@ -3,7 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "cli/common/answer.h"
-#include "cli/admission/issued.h"
+#include "cli/admission/log/issued.h"
 #include "cli/common/text.h"
 
 #include <errno.h>

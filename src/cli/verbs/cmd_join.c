@@ -7,8 +7,8 @@
 #include "cli/verbs/verb.h"
 
 #include "cli/rpc/ask.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/install.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/install/install.h"
 #include "seal/hash.h"
 
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #include "cli/verbs/verb.h"
 
 #include "base/shell.h"
-#include "cli/admission/install.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/vouch.h"
+#include "cli/admission/install/install.h"
 #include "cli/host/init_system.h"
 #include "cli/rpc/change.h"
 

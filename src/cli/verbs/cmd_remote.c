@@ -2,11 +2,11 @@
 /*
  * kith remote: the other end of --via and of admit --ssh. Each channel starts with a request
  * {"step", "timeout_ms", ...} and its reply {"ok", "error", ...}, both in msgpack. After the step
- * "connect", the channel leads to kithd; cli/admission/target.h has the other steps.
+ * "connect", the channel leads to kithd; cli/admission/ssh/host_steps.h has the other steps.
  */
 #include "cli/verbs/verb.h"
 
-#include "cli/admission/target.h"
+#include "cli/admission/ssh/host_steps.h"
 #include "cli/host/channels.h"
 #include "cli/host/keeper.h"
 #include "cli/host/place.h"

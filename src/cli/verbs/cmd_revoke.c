@@ -3,10 +3,10 @@
 #include "cli/verbs/verb.h"
 
 #include "base/text.h"
-#include "cli/admission/loss.h"
+#include "cli/admission/lost_host.h"
 #include "cli/admission/revocation.h"
 #include "cli/rpc/change.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/vouch.h"
 
 #include <stdlib.h>
 #include <string.h>

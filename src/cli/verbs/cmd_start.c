@@ -2,8 +2,8 @@
 /* kith start: joins if necessary, then replaces this process with kithd. */
 #include "cli/verbs/verb.h"
 
-#include "cli/admission/install.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/vouch.h"
+#include "cli/admission/install/install.h"
 #include "cli/verbs/cmd_join.h"
 #include "files/seed.h"
 

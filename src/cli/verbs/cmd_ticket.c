@@ -7,11 +7,11 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "cli/admission/admit_io.h"
-#include "cli/admission/gate.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/signer/gate.h"
 #include "cli/admission/pool.h"
 #include "cli/common/answer.h"
-#include "cli/admission/vouch.h"
+#include "cli/admission/file/vouch.h"
 #include "wire/record.h"
 
 #include <string.h>

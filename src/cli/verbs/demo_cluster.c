@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/verbs/demo_cluster.h"
 
-#include "cli/admission/gate.h"
-#include "cli/admission/install.h"
+#include "cli/admission/signer/gate.h"
+#include "cli/admission/install/install.h"
 #include "cli/rpc/ask.h"
 #include "cli/host/spawn.h"
 #include "files/state.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "cli/admission/gate.h"
+#include "cli/admission/signer/gate.h"
 #include "host/identity.h"
 #include <setjmp.h>
 #include <stdarg.h>

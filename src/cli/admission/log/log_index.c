@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/log/log_index.h"
+
+#include "base/date.h"
+#include "base/text.h"
+#include "cli/admission/log/issued.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS, RECORD };
+
+static uint32_t read_time(const char *text)
+{
+	int64_t unix_ms;
+
+	return kith_date_parse(text, &unix_ms) ? (uint32_t)(unix_ms / 1000) : 0;
+}
+
+static enum kith_signed_kind read_kind(const char *word)
+{
+	if (strcmp(word, "admitted") == 0 || strcmp(word, "renewed") == 0)
+		return KITH_SIGNED_HOST;
+	if (strcmp(word, "revoked") == 0 || strcmp(word, "retired") == 0)
+		return KITH_SIGNED_ENDED;
+	return strcmp(word, "renewer") == 0 ? KITH_SIGNED_RENEWER : KITH_SIGNED_DELEGATION;
+}
+
+static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
+{
+	struct kith_signed *log = ctx;
+	struct kith_signed_entry e = {.kind = read_kind(words[WHAT]), .number = log->count};
+
+	if (log->count == log->room) {
+		struct kith_signed_entry *more =
+			reallocarray(log->all, 2 * log->room + 16, sizeof(e));
+
+		log->is_short_of_memory |= more == NULL;
+		if (more == NULL)
+			return;
+		log->all = more;
+		log->room = 2 * log->room + 16;
+	}
+	e.signed_as = e.kind;
+	e.delegation.len = sizeof(e.delegation.bytes);
+	if (kith_base64_read(words[RECORD], e.delegation.bytes, &e.delegation.len) != 0)
+		e.delegation.len = 0;
+	e.cert.serial = (uint64_t)read_time(words[TIME]) * 1000;
+	e.cert.not_after = read_time(words[UNTIL]);
+	snprintf(e.cert.name, sizeof(e.cert.name), "%s", words[NAME]);
+	snprintf(e.cert.zone, sizeof(e.cert.zone), "%s", words[ZONE]);
+	snprintf(e.cert.roles, sizeof(e.cert.roles), "%s", words[SERVICES]);
+	e.has_rights = kith_hex_read(words[RIGHTS], &e.cert.rights, 1) == 0;
+	if (!e.has_rights)
+		e.cert.rights = KITH_RIGHT_EVENT | KITH_RIGHT_QUERY | KITH_RIGHT_SERVICE;
+	if (kith_hex_read(words[ID], e.id.b, sizeof(e.id.b)) == 0)
+		log->all[log->count++] = e;
+}
+
+static int by_id(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct kith_mid));
+}
+
+static int by_id_and_number(const void *a, const void *b)
+{
+	const struct kith_signed_entry *x = a, *y = b;
+
+	return by_id(a, b) != 0 ? by_id(a, b) : (x->number > y->number) - (x->number < y->number);
+}
+
+/* An ended host or key keeps its name and limits, although the revocation's entry has none. */
+static void supersede(struct kith_signed_entry *e, struct kith_signed_entry later)
+{
+	if (e->kind == KITH_SIGNED_ENDED)
+		return;
+	if (later.kind != KITH_SIGNED_ENDED)
+		*e = later;
+	e->kind = later.kind;
+	e->cert.serial = later.cert.serial;
+}
+
+static bool is_needed(void *ctx, char *const words[KITH_ISSUED_WORDS])
+{
+	const struct kith_signed *log = ctx;
+	struct kith_mid id;
+
+	return log->hosts == NULL || read_kind(words[WHAT]) != KITH_SIGNED_HOST ||
+	       kith_hex_read(words[ID], id.b, sizeof(id.b)) != 0 ||
+	       bsearch(&id, log->hosts, log->host_count, sizeof(id), by_id) != NULL;
+}
+
+enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,
+				struct kith_signed *log)
+{
+	return kith_signed_read_hosts(c, file, NULL, 0, log);
+}
+
+enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_authority_file *file,
+				      const struct kith_mid *hosts, size_t count,
+				      struct kith_signed *log)
+{
+	const struct kith_failure before = c->failure;
+	enum kith_exit got;
+	size_t kept = 0;
+
+	*log = (struct kith_signed){.host_count = count};
+	if (hosts != NULL && (log->hosts = calloc(count + 1, sizeof(*hosts))) != NULL) {
+		memcpy(log->hosts, hosts, count * sizeof(*hosts));
+		qsort(log->hosts, count, sizeof(*hosts), by_id);
+	}
+	got = kith_issued_read(c, file, is_needed, add_entry, log);
+	free(log->hosts);
+	log->hosts = NULL;
+	if (got == KITH_EXIT_BUG)
+		return got;
+	log->is_damaged = got != KITH_EXIT_YES && strcmp(c->failure.code, "no_file") != 0;
+	if (log->is_damaged)
+		kith_cli_say(c, "warning: %s", c->failure.message);
+	c->failure = before;
+	if (log->is_short_of_memory)
+		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot read the signing log");
+	if (log->count > 0)
+		qsort(log->all, log->count, sizeof(*log->all), by_id_and_number);
+	for (size_t i = 0; i < log->count; i++) {
+		if (kept == 0 || by_id(&log->all[kept - 1], &log->all[i]) != 0)
+			log->all[kept++] = log->all[i];
+		else
+			supersede(&log->all[kept - 1], log->all[i]);
+	}
+	log->count = kept;
+	return KITH_EXIT_YES;
+}
+
+void kith_signed_fini(struct kith_signed *log)
+{
+	free(log->all);
+}
+
+const struct kith_signed_entry *kith_signed_find(const struct kith_signed *log,
+						 const struct kith_mid *id)
+{
+	return log->count > 0 ? bsearch(id, log->all, log->count, sizeof(*log->all), by_id) : NULL;
+}
+
+bool kith_signed_has_other_options(const struct kith_signed *log, const struct kith_mid *id,
+				   const struct kith_admit *host)
+{
+	const struct kith_signed_entry *e = kith_signed_find(log, id);
+
+	return e != NULL && (strcmp(e->cert.zone, host->zone) != 0 ||
+			     strcmp(e->cert.roles, host->services) != 0 ||
+			     (e->has_rights && e->cert.rights != kith_admit_rights(host)));
+}

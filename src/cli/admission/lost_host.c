@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/lost_host.h"
+
+#include "base/glob.h"
+#include "base/text.h"
+#include "cli/admission/file/admit_io.h"
+#include "cli/admission/log/issued.h"
+#include "cli/admission/renewer.h"
+#include "cli/rpc/ask.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <time.h>
+
+/* --- finding a forgotten host ---------------------------------------------------------------- */
+
+enum { IDENTITIES_MAX = 32 };
+
+struct search {
+	struct kith_cli *c;
+	const struct kith_signer *signer;
+	const char *name;
+	struct kith_mid ids[IDENTITIES_MAX];
+	size_t count;
+};
+
+/* The signer's own log overrules other sources, since their hosts may lie. */
+static void add_identity(struct search *s, const struct kith_mid *id, const char *source,
+			 const char *date)
+{
+	const struct kith_signed_entry *e = kith_signed_find(&s->signer->log, id);
+	char hex[KITH_ID_TEXT];
+
+	if (s->count == IDENTITIES_MAX ||
+	    (e != NULL && e->signed_as != KITH_SIGNED_ENDED &&
+	     (e->signed_as != KITH_SIGNED_HOST || strcasecmp(e->cert.name, s->name) != 0)))
+		return;
+	for (size_t i = 0; i < s->count; i++)
+		if (kith_same_id(&s->ids[i], id))
+			return;
+	s->ids[s->count++] = *id;
+	kith_hex_write(id->b, sizeof(id->b), hex);
+	kith_cli_say(
+		s->c, "kithd does not list %s; %s has %s on %.10s%s.", s->name, source, hex, date,
+		e != NULL && e->kind == KITH_SIGNED_ENDED ? ", whose revocation is logged" : "");
+}
+
+static void search_log(struct search *s, const struct kith_signed *log, const char *source)
+{
+	char date[KITH_DATE_TEXT];
+
+	for (size_t i = 0; i < log->count; i++) {
+		const struct kith_signed_entry *e = &log->all[i];
+
+		if (e->signed_as == KITH_SIGNED_HOST && strcasecmp(e->cert.name, s->name) == 0)
+			add_identity(s, &e->id, source,
+				     kith_admit_date((uint32_t)(e->cert.serial / 1000), date));
+	}
+}
+
+/* A log does not name its author, so this tries each pool below the signer. */
+static enum kith_exit search_pool_log(struct search *s, struct kith_authority_file *file)
+{
+	const struct kith_chain *chain = &s->signer->chain;
+	struct kith_cli quiet = *s->c;
+
+	quiet.quiet = true;
+	for (size_t i = 0; i < chain->count && quiet.failure.exit == KITH_EXIT_YES; i++) {
+		const struct kith_delegation *d = &chain->all[i];
+		struct kith_signed log;
+
+		if (d->scope.flags != KITH_VOUCH_POOL ||
+		    !kith_chain_is_above(chain, &chain->own, &d->id) ||
+		    !kith_globs_match(d->scope.name, kith_bytes_of(s->name)))
+			continue;
+		memcpy(file->public_key, d->scope.key, sizeof(file->public_key));
+		if (kith_signed_read(&quiet, file, &log) == KITH_EXIT_YES)
+			search_log(s, &log, "a pool's signing log");
+		kith_signed_fini(&log);
+	}
+	s->c->failure = quiet.failure;
+	return quiet.failure.exit;
+}
+
+static int is_pool_log(const struct dirent *entry)
+{
+	return fnmatch("*.pool.issued", entry->d_name, 0) == 0;
+}
+
+static enum kith_exit search_directory(struct search *s, const char *cluster, const char *directory)
+{
+	struct kith_authority_file file = {.is_sealed = true};
+	struct dirent **entries = NULL;
+	const int count = scandir(directory, &entries, is_pool_log, alphasort);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (count < 0 && errno != ENOENT && errno != ENOTDIR && errno != EACCES)
+		return kith_cli_fail_errno(s->c, errno, "repeat the command", "cannot list %s",
+					   directory);
+	snprintf(file.cluster, sizeof(file.cluster), "%s", cluster);
+	for (int i = 0; i < count; i++) {
+		const char *name = entries[i]->d_name;
+
+		if (got == KITH_EXIT_YES &&
+		    snprintf(file.path, sizeof(file.path), "%s/%.*s", directory,
+			     (int)(strrchr(name, '.') - name), name) < KITH_PATH_MAX)
+			got = search_pool_log(s, &file);
+		free(entries[i]);
+	}
+	free(entries);
+	return got;
+}
+
+static void search_history(struct search *s)
+{
+	struct kith_value_walk walk;
+	struct kith_value entry;
+	struct kith_reply r;
+	struct kith_mid id;
+
+	(void)kith_ask_try(s->c, "kith.history", "name", s->name, &r); /* the history may be off */
+	walk = kith_value_walk(kith_reply_get(r.root, "history"));
+	while (kith_value_next(&walk, &entry))
+		if (strcmp(kith_reply_text(&r, entry, "kind", ""), "member") == 0 &&
+		    strcasecmp(kith_reply_text(&r, entry, "node", ""), s->name) == 0 &&
+		    kith_hex_read(kith_reply_text(&r, entry, "id", ""), id.b, sizeof(id.b)) == 0)
+			add_identity(s, &id, "its history", kith_reply_text(&r, entry, "at", "?"));
+	kith_reply_fini(&r);
+}
+
+/* The history has no signatures, and kithd must not choose what is revoked. So the operator has to
+ * confirm an id that only the history has. */
+static enum kith_exit suggest(const struct search *s)
+{
+	char hex[KITH_ID_TEXT], hint[200];
+
+	kith_hex_write(s->ids[0].b, sizeof(s->ids[0].b), hex);
+	snprintf(hint, sizeof(hint),
+		 "if a pool admitted it, copy that *.pool.issued beside the authority file, and "
+		 "repeat\n"
+		 "or, if you trust this kithd: kith revoke %s",
+		 hex);
+	return kith_cli_fail(s->c, KITH_EXIT_NO, "not_found", hint,
+			     "kithd remembers %s as %s, but no signing log here confirms that",
+			     s->name, hex);
+}
+
+/* A revoked identity counts too. A repeated command then sends the revocation again, and cannot
+ * expel the host's replacement. */
+enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_signer *signer,
+			      const char *name, struct kith_mid *id, bool *is_logged)
+{
+	const struct kith_failure unknown = c->failure;
+	struct search s = {.c = c, .signer = signer, .name = name};
+	char path[KITH_ISSUED_PATH_MAX];
+	enum kith_exit got;
+
+	memset(&c->failure, 0, sizeof(c->failure));
+	search_log(&s, &signer->log, "the signing log");
+	(void)kith_issued_path(signer->file, path);
+	got = search_directory(&s, signer->file->cluster, dirname(path));
+	if (got == KITH_EXIT_YES && kith_renewer_directory(c, path))
+		got = search_directory(&s, signer->file->cluster, path);
+	if (got != KITH_EXIT_YES)
+		return got;
+	*is_logged = s.count > 0;
+	search_history(&s);
+	*id = s.ids[0];
+	if (s.count > 1)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "give the full id; see kith issued and kith history",
+				     "several identities have had the name %s", name);
+	if (s.count == 1)
+		return *is_logged || kith_signed_find(&signer->log, id) != NULL ? KITH_EXIT_YES
+										: suggest(&s);
+	c->failure = unknown;
+	return KITH_EXIT_NO;
+}
+
+/* --- its secrets ----------------------------------------------------------------------------- */
+
+static size_t count_named(const struct kith_signed *log, enum kith_signed_kind kind,
+			  const char *name)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < log->count; i++)
+		count += log->all[i].signed_as == KITH_SIGNED_HOST && log->all[i].kind == kind &&
+			 strcasecmp(log->all[i].cert.name, name) == 0;
+	return count;
+}
+
+/* Only its name shows where a renewer is installed. */
+static void advise_renewer(struct kith_cli *c, const struct kith_signed *log,
+			   const struct kith_mid *id, const char *host)
+{
+	const struct kith_signed_entry *e = kith_signed_find(log, id);
+	const char *name = e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL;
+	char hex[KITH_ID_TEXT];
+
+	kith_hex_write(id->b, sizeof(id->b), hex);
+	if (name != NULL && strcasecmp(name, host) == 0)
+		kith_cli_say(c, "Its renewer %s can still admit hosts. Retire it now:", name);
+	else if (name == NULL || count_named(log, KITH_SIGNED_HOST, name) == 0)
+		kith_cli_say(c, "If it held the renewer %s, which can admit hosts:",
+			     name != NULL ? name : hex);
+	else
+		return;
+	kith_cli_say(c, "  kith renew --all && kith authority retire %s", hex);
+}
+
+static bool is_first_in_force(const struct kith_chain *chain, const struct kith_delegation *d)
+{
+	for (const struct kith_delegation *e = chain->all; e <= d; e++)
+		if (kith_same_id(&e->id, &d->id) && !e->is_anchor && !e->is_retired &&
+		    (int64_t)e->scope.until >= (int64_t)time(NULL))
+			return e == d;
+	return false;
+}
+
+/* A host keeps its ticket's file after a renewal, and a forgotten host's signer is unknown. */
+static void advise_ticket(struct kith_cli *c, const struct kith_delegation *d,
+			  const struct kith_certificate *cert, const char *host)
+{
+	char hex[KITH_ID_TEXT];
+
+	if (memcmp(d->id.b, cert->issuer, sizeof(d->id.b)) == 0)
+		kith_cli_say(c, "Its ticket can admit it again.");
+	else if (*host == '\0' || kith_globs_match(d->scope.name, kith_bytes_of(host)))
+		kith_cli_say(c, "If it held this ticket for %s, it can join again.", d->scope.name);
+	else
+		return;
+	kith_hex_write(d->id.b, sizeof(d->id.b), hex);
+	kith_cli_say(c, "  Give the ticket's other hosts a new one, then: kith revoke --ticket %s",
+		     hex);
+}
+
+/* A host that is admitted repeatedly can collect identities that the cluster has never seen. */
+static void advise_identity(struct kith_cli *c, const struct kith_signed_entry *e)
+{
+	char hex[KITH_ID_TEXT], date[KITH_DATE_TEXT];
+
+	kith_hex_write(e->id.b, sizeof(e->id.b), hex);
+	kith_cli_say(c, "If it held the other identity of %s, signed on %s:\n  kith revoke %s",
+		     e->cert.name, kith_admit_date((uint32_t)(e->cert.serial / 1000), date), hex);
+}
+
+void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
+		      const struct kith_mid *id, const struct kith_certificate *cert)
+{
+	const struct kith_signed_entry *logged = kith_signed_find(&signer->log, id);
+	const char *host = logged != NULL ? logged->cert.name : cert->name;
+	char hex[KITH_ID_TEXT];
+
+	for (size_t i = 0; i < signer->log.count; i++) { /* kithd may lack or conceal these */
+		const struct kith_signed_entry *e = &signer->log.all[i];
+
+		if (e == logged || (int64_t)e->cert.not_after < (int64_t)time(NULL))
+			continue;
+		if (e->kind == KITH_SIGNED_RENEWER)
+			advise_renewer(c, &signer->log, &e->id, host);
+		else if (e->kind == KITH_SIGNED_HOST && strcasecmp(e->cert.name, host) == 0)
+			advise_identity(c, e);
+	}
+	for (size_t i = 0; i < signer->chain.count; i++) {
+		const struct kith_delegation *d = &signer->chain.all[i];
+		const struct kith_signed_entry *e = kith_signed_find(&signer->log, &d->id);
+
+		if (!is_first_in_force(&signer->chain, d))
+			continue;
+		kith_hex_write(d->id.b, sizeof(d->id.b), hex);
+		if (d->scope.flags == 0 && (e == NULL || e->kind == KITH_SIGNED_DELEGATION))
+			advise_renewer(c, &signer->log, &d->id, host);
+		else if (d->scope.flags == KITH_VOUCH_POOL)
+			kith_cli_say(c,
+				     "If it held the pool for %s, or a valid ticket of that pool, "
+				     "expel all the pool's hosts:\n  kith revoke --ticket %s",
+				     d->scope.name, hex);
+		else if (d->scope.flags == KITH_VOUCH_TICKET)
+			advise_ticket(c, d, cert, host);
+	}
+	kith_cli_say(
+		c, "It keeps the cluster key, so it can still read the identities in handshakes:");
+	kith_cli_say(c, "  kith key rotate");
+	kith_cli_say(c, "If other hosts share its HTTP token or RPC key:");
+	kith_cli_say(c, "  replace those files on each host, then: kith reload");
+}
