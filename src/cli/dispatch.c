@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { TIMEOUT_MS = 10000 };
+enum { TIMEOUT_MS = 10000, FORM_MAX = 48 };
 
 #define X(name) &kith_verb_##name,
 const struct kith_verb *const kith_verbs[] = {KITH_VERBS(X) NULL};
@@ -71,22 +71,44 @@ static enum kith_exit unknown_verb(struct kith_cli *c, const char *name)
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "unknown verb '%s'", name);
 }
 
-static enum kith_exit check_operands(struct kith_cli *c, const struct kith_verb *verb,
-				     const struct kith_args *a)
+/* `form` names the verb or the subcommand that takes these operands. */
+static enum kith_exit check_operands(struct kith_cli *c, const char *form, const char *usage,
+				     int min, int max, const struct kith_args *a)
 {
-	char hint[64];
+	char hint[FORM_MAX + 16];
 
-	if (a->operand_count >= verb->operands_min &&
-	    (verb->operands_max < 0 || a->operand_count <= verb->operands_max))
-		return KITH_EXIT_YES;
-	snprintf(hint, sizeof(hint), "see kith help %s", verb->name);
-	if (a->operand_count > verb->operands_max && verb->operands_max >= 0)
+	snprintf(hint, sizeof(hint), "see kith help %s", form);
+	if (max >= 0 && a->operand_count > max)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
 				     "unexpected argument '%s'; usage: kith %s%s%s",
-				     a->operands[verb->operands_max], verb->name,
-				     *verb->args != '\0' ? " " : "", verb->args);
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
-			     "missing argument; usage: kith %s %s", verb->name, verb->args);
+				     a->operands[max], form, *usage != '\0' ? " " : "", usage);
+	if (a->operand_count < min)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
+				     "missing argument; usage: kith %s %s", form, usage);
+	return KITH_EXIT_YES;
+}
+
+static enum kith_exit check_subcommand(struct kith_cli *c, const struct kith_verb *verb,
+				       const struct kith_args *a)
+{
+	const struct kith_subcommand *sub;
+	char form[FORM_MAX], hint[FORM_MAX + 32];
+
+	if (kith_subcommand_find(c, verb, a->operands[0], &sub) != KITH_EXIT_YES)
+		return KITH_EXIT_USAGE;
+	snprintf(form, sizeof(form), "%s %s", verb->name, sub->name);
+	snprintf(hint, sizeof(hint), "kith help %s lists the flags", form);
+	for (const struct kith_flag *f = verb->flags; f->name != NULL; f++) {
+		if (!kith_args_has(a, f->name) || kith_flag_is_among(f, sub->flags))
+			continue;
+		if (kith_flag_is_among(f, sub->refused))
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
+					     "%s takes no --%s; usage: kith %s %s", form, f->name,
+					     form, sub->args);
+		kith_args_ignore(c, a, f->name, form);
+	}
+	return check_operands(c, form, sub->args, 1 + sub->operands_min,
+			      sub->operands_max < 0 ? -1 : 1 + sub->operands_max, a);
 }
 
 static enum kith_exit prepare_change(struct kith_cli *c, const struct kith_verb *verb,
@@ -137,10 +159,12 @@ static enum kith_exit run_verb(struct kith_cli *c, const struct kith_verb *verb,
 	return got;
 }
 
-/* Answers --help as `kith help NAME` does; name may be NULL. */
-static enum kith_exit help(struct kith_cli *c, char *name)
+/* Answers --help as `kith help NAME SUBCOMMAND` does; each may be NULL. */
+static enum kith_exit help(struct kith_cli *c, char *name, char *subcommand)
 {
-	const struct kith_args args = {.operands = &name, .operand_count = name != NULL};
+	char *operands[] = {name, subcommand};
+	const struct kith_args args = {.operands = operands,
+				       .operand_count = (name != NULL) + (subcommand != NULL)};
 
 	return kith_verb_help.run(c, &args);
 }
@@ -168,9 +192,14 @@ static enum kith_exit run(struct kith_cli *c, int argc, char **argv)
 	if (kith_args_has(&args, "version"))
 		return kith_verb_version.run(c, &args);
 	if (kith_args_has(&args, "help"))
-		return help(c, at < argc ? argv[at] : NULL);
+		return help(c, at < argc ? argv[at] : NULL,
+			    verb->subcommands != NULL && args.operand_count > 0 ? args.operands[0]
+										: NULL);
 	c->names_authority = kith_args_has(&args, "authority");
-	got = check_operands(c, verb, &args);
+	got = check_operands(c, verb->name, verb->args, verb->operands_min, verb->operands_max,
+			     &args);
+	if (got == KITH_EXIT_YES && verb->subcommands != NULL)
+		got = check_subcommand(c, verb, &args);
 	if (got == KITH_EXIT_YES)
 		got = prepare_change(c, verb, &args);
 	return got == KITH_EXIT_YES ? run_verb(c, verb, &args) : got;

@@ -59,14 +59,9 @@ static enum kith_exit check_members(struct kith_cli *c)
 enum kith_exit kith_pool_scope(struct kith_cli *c, const struct kith_args *a,
 			       struct kith_vouching *v)
 {
-	enum kith_exit got;
+	const enum kith_exit got = kith_pool_read_max(c, a, v);
 
-	if (a->operand_count != 2 || kith_args_has(a, "vouches") || kith_args_has(a, "new"))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-				     "example: kith authority pool web --name 'web-*'",
-				     "a pool takes one NAME, and no --vouches or --new");
 	v->flags = KITH_VOUCH_POOL;
-	got = kith_pool_read_max(c, a, v);
 	return got == KITH_EXIT_YES ? check_members(c) : got;
 }
 

@@ -434,6 +434,25 @@ static enum kith_exit check(struct retirement *t)
 	return got == KITH_EXIT_YES ? check_revocations(t, unproven) : got;
 }
 
+/* Scripts have no terminal, and are not asked. */
+static enum kith_exit ask_operator(struct retirement *t)
+{
+	char answer[8] = "";
+
+	if (t->heir != NULL || !kith_same_id(&t->what.target, &t->signer.chain.own) ||
+	    !kith_passphrase_may_ask())
+		return KITH_EXIT_YES;
+	fprintf(t->c->err,
+		"This retires %s itself, permanently and without an heir.\n"
+		"All its hosts, tickets and delegates end with it. Type yes to go on: ",
+		t->signer.file->path);
+	if (fgets(answer, sizeof(answer), stdin) != NULL && strcasecmp(answer, "yes\n") == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "refused",
+			     "to retire another key: kith authority retire ID",
+			     "the retirement was not confirmed; nothing changed");
+}
+
 /* A renewer cannot tell what the thief of another renewer has signed, and extends that too. */
 static void advise_renewers(const struct retirement *t)
 {
@@ -484,8 +503,13 @@ enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 	struct retirement t = {
 		.c = c, .a = a, .signer.file = authority, .successor.file = &t.heir_file};
 	const char *heir = kith_args_get(a, "heir");
-	enum kith_exit got = kith_signer_open(c, &t.signer, false);
+	enum kith_exit got;
 
+	if (heir == NULL && kith_args_has(a, "new"))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "name the successor with --heir FILE",
+				     "--new gives the passphrase of an heir, so it needs --heir");
+	got = kith_signer_open(c, &t.signer, false);
 	if (got == KITH_EXIT_YES)
 		got = read_target(&t);
 	if (got == KITH_EXIT_YES)
@@ -498,6 +522,8 @@ enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 		got = check_rights(&t);
 	if (got == KITH_EXIT_YES)
 		got = check(&t);
+	if (got == KITH_EXIT_YES)
+		got = ask_operator(&t);
 	if (got == KITH_EXIT_YES)
 		got = inherit(&t);
 	if (got == KITH_EXIT_YES)

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/common/args.h"
 
+#include "base/bytes.h"
 #include "base/check.h"
+#include "base/glob.h"
 #include "files/suggest.h"
 
 #include <ctype.h>
@@ -220,6 +222,19 @@ const char *kith_args_get(const struct kith_args *a, const char *name)
 bool kith_args_has(const struct kith_args *a, const char *name)
 {
 	return kith_args_get(a, name) != NULL;
+}
+
+bool kith_flag_is_among(const struct kith_flag *flag, const char *names)
+{
+	return kith_globs_match(names, kith_bytes_of(flag->name));
+}
+
+void kith_args_ignore(struct kith_cli *c, const struct kith_args *a, const char *names, const char *form)
+{
+	for (unsigned i = 0; i < a->given_count; i++)
+		if (kith_flag_is_among(a->given[i].flag, names))
+			fprintf(c->err, "kith: warning: --%s has no effect on %s; omit the flag\n",
+				a->given[i].flag->name, form);
 }
 
 const char *kith_args_next(const struct kith_args *a, const char *name, unsigned *at)

@@ -42,6 +42,10 @@ enum kith_exit kith_args_after(struct kith_cli *c, struct kith_args *a, int argc
 /* The last value given for the flag, or NULL; "" for a flag without value. */
 const char *kith_args_get(const struct kith_args *a, const char *name);
 bool kith_args_has(const struct kith_args *a, const char *name);
+/* Returns whether the flag is among these blank-separated names. */
+bool kith_flag_is_among(const struct kith_flag *flag, const char *names);
+/* Warns, even with --quiet or --json, of each given flag among `names` that this `form` does not use. */
+void kith_args_ignore(struct kith_cli *c, const struct kith_args *a, const char *names, const char *form);
 /* Walks all values of a flag: *at = 0 to start; NULL at the end. */
 const char *kith_args_next(const struct kith_args *a, const char *name, unsigned *at);
 /* Reads a flag's duration, or fails with USAGE. Without the flag, *ms keeps its value. */

@@ -22,22 +22,47 @@ enum { DAY_S = 24 * 3600, CERTIFICATE_DAYS_MAX = UINT16_MAX / 24 };
 
 static const struct kith_flag kith_authority_flags[] = {
 	{"authority", 'a', "FILE", "signing authority's file (default: the only ./*.authority)"},
-	{"name", 'n', "GLOB", "vouch: allowed host names; repeatable (default: any)"},
-	{"zone", 'z', "ZONE", "vouch: allowed zone (default: any)"},
-	{"service", 'S', "GLOB", "vouch: allowed services; repeatable (default: any)"},
-	{"no-services", 0, NULL, "vouch: withhold the right to register services"},
-	{"external", 0, NULL, "vouch: allow services at addresses other than the host's"},
-	{"no-events", 0, NULL, "vouch: withhold the right to send events"},
-	{"no-queries", 0, NULL, "vouch: withhold the right to send queries"},
-	{"days", 'd', "N", "vouch: lifetime of the delegation and all it signs (default 3650)"},
-	{"certificate-days", 0, "N", "vouch: maximum lifetime of one certificate"},
-	{"vouches", 0, NULL, "vouch: allow it to delegate and create tickets within its scope"},
-	{"max", 'm', "N", "pool: maximum number of live hosts (default: no limit)"},
-	{"reset-scope", 0, NULL, "vouch, pool, renewer: lift the limits that no flag repeats"},
+	{"name", 'n', "GLOB", "allowed host names; repeatable (default: any)"},
+	{"zone", 'z', "ZONE", "allowed zone (default: any)"},
+	{"service", 'S', "GLOB", "allowed services; repeatable (default: any)"},
+	{"no-services", 0, NULL, "withhold the right to register services"},
+	{"external", 0, NULL, "allow services at addresses other than the host's"},
+	{"no-events", 0, NULL, "withhold the right to send events"},
+	{"no-queries", 0, NULL, "withhold the right to send queries"},
+	{"days", 'd', "N", "lifetime of the delegation and all it signs (default 3650)"},
+	{"certificate-days", 0, "N", "maximum lifetime of one certificate"},
+	{"vouches", 0, NULL, "allow it to delegate and create tickets within its scope"},
+	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
+	{"reset-scope", 0, NULL, "lift the limits that no flag repeats"},
 	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
-	{"heir", 0, "FILE", "retire: the successor's authority file"},
-	{"expel", 0, NULL, "retire, vouch: expel the hosts whose certificates become invalid"},
+	{"heir", 0, "FILE", "the successor's authority file"},
+	{"expel", 0, NULL, "expel the hosts whose certificates become invalid"},
 	{NULL, 0, NULL, NULL},
+};
+
+#define SCOPE_FLAGS "authority name zone service no-services external no-events no-queries days reset-scope"
+
+static const struct kith_subcommand subcommands[] = {
+	{"vouch", "NAME", 1, 1, SCOPE_FLAGS " certificate-days vouches new expel", "max",
+	 "Creates NAME.authority, which lets another administrator admit, renew and\n"
+	 "revoke hosts within the scope that the flags set. If the file exists, the\n"
+	 "command extends it, and keeps each limit that no flag replaces."},
+	{"pool", "NAME", 1, 1, SCOPE_FLAGS " certificate-days max expel", "vouches new",
+	 "Creates or extends NAME.pool. That file creates tickets and renews their hosts,\n"
+	 "so that the hosts outlive the tickets. Example:\n"
+	 "  kith authority pool app --name 'app-*' --service app"},
+	{"renewer", "[NAME]", 0, 1, SCOPE_FLAGS, "certificate-days vouches max new",
+	 "Prints the file of a key that keeps this authority's certificates from\n"
+	 "expiring. Install it on a member:\n"
+	 "  kith authority renewer web-1 | ssh root@web-1 kith renew --install -"},
+	{"retire", "[ID|RENEWER]", 0, 1, "authority heir new expel", "*",
+	 "Permanently ends the authority with that id, or the renewer with that name.\n"
+	 "Without an argument, it ends the signing authority itself. The command names\n"
+	 "the hosts that it would expel, and then needs --expel."},
+	{"seeds", "[ADDR...]", 0, -1, "authority", "name zone",
+	 "Prints or replaces the seeds that the authority file gives to new hosts."},
+	{"list", "", 0, 0, "authority", "", "Shows the authorities and tickets that kithd knows."},
+	{NULL, NULL, 0, 0, NULL, NULL, NULL},
 };
 
 /* --- vouch ----------------------------------------------------------------------------------- */
@@ -71,11 +96,7 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 	if (kith_vouch_is_pool_file(authority))
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "outside_scope", "use its parent's file",
 				     "%s is a pool, which delegates only to tickets", authority->path);
-	if (strcmp(a->operands[0], "pool") == 0)
-		return kith_pool_scope(c, a, v);
-	if (kith_args_has(a, "max"))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit the flag", "--max limits only a pool");
-	return got;
+	return strcmp(a->operands[0], "pool") == 0 ? kith_pool_scope(c, a, v) : got;
 }
 
 /* A file that is there is written anew, with the scope in it. So it must be of one that was vouched for in
@@ -357,11 +378,11 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a, struc
 	bool is_new = false, is_told = true;
 	enum kith_exit got = read_scope(c, a, s->file, &v);
 
-	if (got == KITH_EXIT_YES &&
-	    (a->operand_count != 2 || !kith_name_is_valid(a->operands[1], KITH_NAME_MAX)))
+	if (got == KITH_EXIT_YES && !kith_name_is_valid(a->operands[1], KITH_NAME_MAX))
 		got = kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 				    "example: kith authority vouch site-b --name '*.b'",
-				    "missing or invalid NAME for the new authority file, NAME.authority");
+				    "'%s' is not a valid NAME for the new file: use a-z, 0-9, '.' and '-'",
+				    a->operands[1]);
 	if (got != KITH_EXIT_YES)
 		return got;
 	snprintf(path, sizeof(path), "%s.%s", a->operands[1], is_pool ? "pool" : "authority");
@@ -417,9 +438,6 @@ static enum kith_exit add_renewer(struct kith_cli *c, const struct kith_args *a,
 	struct kith_new_renewer renewer = {.options = a, .name = name};
 	enum kith_exit got;
 
-	if (kith_args_has(a, "vouches") || kith_args_has(a, "new") || kith_args_has(a, "certificate-days"))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
-				     "a renewer takes no --vouches, --new or --certificate-days");
 	if (name != NULL && !kith_name_is_valid(name, KITH_NAME_MAX))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "use the name of the renewer's host",
 				     "'%s' is not a valid name for a renewer", name);
@@ -522,23 +540,14 @@ static enum kith_exit kith_cmd_authority(struct kith_cli *c, const struct kith_a
 {
 	const bool vouches = strcmp(a->operands[0], "vouch") == 0 || strcmp(a->operands[0], "pool") == 0;
 	const bool retires = strcmp(a->operands[0], "retire") == 0;
-	const bool lists = strcmp(a->operands[0], "list") == 0;
-	const int operands_max = lists ? 1 : 2;
 	struct kith_authority_file authority;
 	struct kith_signer signer = {.file = &authority};
 	enum kith_exit got;
 
 	if (strcmp(a->operands[0], "seeds") == 0)
 		return kith_seeds_run(c, a);
-	if (a->operand_count > operands_max)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
-				     "unexpected argument '%s'", a->operands[operands_max]);
-	if (lists)
+	if (strcmp(a->operands[0], "list") == 0)
 		return list(c, kith_args_get(a, "authority"));
-	if (!vouches && !retires && strcmp(a->operands[0], "renewer") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help authority",
-				     "unknown subcommand '%s': use vouch, pool, renewer, retire, seeds or list",
-				     a->operands[0]);
 	got = kith_admit_find_authority(c, a, &authority);
 	if (got != KITH_EXIT_YES)
 		return got;
@@ -560,23 +569,14 @@ const struct kith_verb kith_verb_authority = {
 	.name = "authority",
 	.args = "vouch|pool NAME|renewer [NAME]|retire [ID]|seeds [ADDR...]|list",
 	.synopsis = "delegate, retire or list admission authorities",
-	.help = "vouch delegates: it creates NAME.authority, which lets another administrator\n"
-		"admit, renew and revoke hosts within the scope that the flags set. If the file\n"
-		"exists, vouch extends it, and keeps each limit that no flag replaces.\n"
-		"renewer prints the file of a delegate that keeps this authority's certificates\n"
-		"from expiring; it takes the same scope flags. Install it on a member:\n"
-		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
-		"pool creates NAME.pool, with the same flags. That file creates tickets and\n"
-		"renews their hosts, so that the hosts outlive the tickets.\n"
-		"retire ends an authority permanently (default: the signing one); --heir names\n"
-		"its successor. ID may be the NAME of a renewer.\n"
-		"vouch and retire name the hosts that they would expel, and then need --expel.\n"
-		"seeds prints or replaces the seeds that the authority file gives to new hosts.\n"
-		"list shows the authorities and tickets that kithd knows.\n"
-		"To replace an authority:\n"
-		"  1. vouch new --vouches --external\n"
-		"  2. for each host: kith renew NAME --authority new.authority\n"
-		"  3. retire --heir new.authority",
+	.help = "  pool     create a key that admits and keeps the hosts of an autoscaling group\n"
+		"  list     show the authorities and tickets that kithd knows\n"
+		"  seeds    print or replace the seeds of an authority file\n"
+		"  vouch    let another administrator admit hosts within a scope\n"
+		"  renewer  create a key that extends certificates from a timer\n"
+		"  retire   end an authority or a renewer permanently\n"
+		"To replace an old, lost or stolen authority, follow kith-recovery(7).",
+	.subcommands = subcommands,
 	.flags = kith_authority_flags,
 	.operands_min = 1,
 	.operands_max = -1,

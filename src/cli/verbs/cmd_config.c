@@ -315,15 +315,10 @@ static enum kith_exit show(struct kith_cli *c, const char *text, const char *wan
 
 static enum kith_exit kith_cmd_config(struct kith_cli *c, const struct kith_args *a)
 {
-	const char *what = a->operands[0];
-	bool is_check = strcmp(what, "check") == 0;
+	bool is_check = strcmp(a->operands[0], "check") == 0;
 	struct kith_spawned s = {.out = NULL};
 	enum kith_exit got;
 
-	if (!is_check && strcmp(what, "show") != 0)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-				     "use kith config check or kith config show",
-				     "config: unknown subcommand '%s'", what);
 	if (is_check && a->operand_count > 1)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name the file with --config FILE",
 				     "config check: unexpected argument '%s'", a->operands[1]);
@@ -338,15 +333,23 @@ static enum kith_exit kith_cmd_config(struct kith_cli *c, const struct kith_args
 	return got;
 }
 
+static const struct kith_subcommand subcommands[] = {
+	{"check", "", 0, 1, "config state draft", "", /* the handler explains an operand */
+	 "Runs kithd --check, which reports every error that would stop kithd from\n"
+	 "starting. Exits with 78 if there is one."},
+	{"show", "[KEY]", 0, 1, "config state", "",
+	 "Runs kithd --print-config, which prints every setting with its value and\n"
+	 "origin. KEY selects a section or one section.key."},
+	{NULL, NULL, 0, 0, NULL, NULL, NULL},
+};
+
 const struct kith_verb kith_verb_config = {
 	.group = "manage",
 	.name = "config",
 	.args = "check|show [KEY]",
 	.synopsis = "validate or print the effective configuration",
-	.help = "check runs kithd --check, which reports every error that would stop kithd from\n"
-		"starting. Exits with 78 if there is one.\n"
-		"show runs kithd --print-config, which prints every setting with its value and\n"
-		"origin. KEY selects a section or one section.key.",
+	.help = "check reports the errors of the configuration, and show prints its settings.",
+	.subcommands = subcommands,
 	.flags = kith_config_flags,
 	.operands_min = 1,
 	.operands_max = 2,

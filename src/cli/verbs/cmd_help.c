@@ -33,7 +33,7 @@ static const struct kith_flag kith_help_flags[] = {
 	{NULL, 0, NULL, NULL},
 };
 
-static void print_flags(FILE *f, const struct kith_flag *flags)
+static void print_flags(FILE *f, const struct kith_flag *flags, const char *names)
 {
 	for (; flags != NULL && flags->name != NULL; flags++) {
 		char left[64];
@@ -43,17 +43,25 @@ static void print_flags(FILE *f, const struct kith_flag *flags)
 
 		if (flags->value != NULL)
 			snprintf(left + len, sizeof(left) - (size_t)len, " %s", flags->value);
-		fprintf(f, "  %-*s  %s\n", LEFT_WIDTH, left, flags->help);
+		if (kith_flag_is_among(flags, names))
+			fprintf(f, "  %-*s  %s\n", LEFT_WIDTH, left, flags->help);
 	}
 }
 
-static void help_verb(struct kith_cli *c, const struct kith_verb *v)
+/* A verb with subcommands leaves its flags to their help. `sub` may be NULL. */
+static void help_verb(struct kith_cli *c, const struct kith_verb *v, const struct kith_subcommand *sub)
 {
-	fprintf(c->out, "usage: kith %s%s%s%s\n\n%s\n", v->name,
-		v->flags != NULL ? " [flags]" : "", *v->args != '\0' ? " " : "", v->args, v->help);
-	if (v->flags != NULL) {
+	const char *flags = sub != NULL ? sub->flags : v->flags != NULL ? "*" : "";
+	const char *args = sub != NULL ? sub->args : v->args;
+
+	fprintf(c->out, "usage: kith %s%s%s%s%s%s\n\n%s\n", v->name, sub != NULL ? " " : "",
+		sub != NULL ? sub->name : "", *flags != '\0' ? " [flags]" : "", *args != '\0' ? " " : "",
+		args, sub != NULL ? sub->help : v->help);
+	if (sub == NULL && v->subcommands != NULL) {
+		fprintf(c->out, "\nEach subcommand has its own flags: kith help %s SUBCOMMAND\n", v->name);
+	} else if (*flags != '\0') {
 		fputs("\nflags:\n", c->out);
-		print_flags(c->out, v->flags);
+		print_flags(c->out, v->flags, flags);
 	}
 	fputs("\nGlobal flags: kith help --all. Manual: man kith\n", c->out);
 }
@@ -109,7 +117,7 @@ static void help_all(struct kith_cli *c)
 	for (const struct topic *t = topics; t->title != NULL; t++)
 		print_topic(c, t, TOPIC_VERBS_MAX);
 	fputs("\nflags, before or after the verb:\n", c->out);
-	print_flags(c->out, kith_global_flags);
+	print_flags(c->out, kith_global_flags, "*");
 	fputs("\nexit codes:\n", c->out);
 #define X(name, number, meaning) fprintf(c->out, "  %2d  %s\n", number, meaning);
 	KITH_EXITS(X)
@@ -159,12 +167,16 @@ static enum kith_exit help_json(struct kith_cli *c, const struct kith_verb *only
 }
 
 /* Prints the help of one verb, or the short help when verb is NULL. */
-static enum kith_exit kith_help(struct kith_cli *c, const struct kith_verb *verb)
+static enum kith_exit kith_help(struct kith_cli *c, const struct kith_verb *verb, const char *subcommand)
 {
+	const struct kith_subcommand *sub = NULL;
+
+	if (subcommand != NULL && kith_subcommand_find(c, verb, subcommand, &sub) != KITH_EXIT_YES)
+		return KITH_EXIT_USAGE;
 	if (c->json)
 		return help_json(c, verb);
 	if (verb != NULL)
-		help_verb(c, verb);
+		help_verb(c, verb, sub);
 	else
 		help_short(c);
 	return KITH_EXIT_YES;
@@ -180,10 +192,10 @@ static enum kith_exit kith_cmd_help(struct kith_cli *c, const struct kith_args *
 		return KITH_EXIT_YES;
 	}
 	if (a->operand_count == 0)
-		return kith_help(c, NULL);
+		return kith_help(c, NULL, NULL);
 	verb = kith_verb_find(c->verbs, a->operands[0]);
 	if (verb != NULL)
-		return kith_help(c, verb);
+		return kith_help(c, verb, a->operand_count > 1 ? a->operands[1] : NULL);
 	guess = kith_verb_guess(c->verbs, a->operands[0]);
 	snprintf(hint, sizeof(hint), guess != NULL ? "did you mean kith help %s?" : "%s",
 		 guess != NULL ? guess->name : "kith help lists the verbs");
@@ -193,12 +205,12 @@ static enum kith_exit kith_cmd_help(struct kith_cli *c, const struct kith_args *
 const struct kith_verb kith_verb_help = {
 	.group = "manage",
 	.name = "help",
-	.args = "[VERB]",
+	.args = "[VERB [SUBCOMMAND]]",
 	.synopsis = "list the verbs, or describe one",
 	.help = "Shows the main verbs, or the help of VERB, like --help. --json prints all verbs\n"
 		"and flags as one document.",
 	.flags = kith_help_flags,
-	.operands_max = 1,
+	.operands_max = 2,
 	.operands = KITH_OPERANDS_VERBS,
 	.via = kith_via_ignored,
 	.run = kith_cmd_help,

@@ -102,6 +102,8 @@ static enum kith_exit identity_only(struct kith_cli *c, const struct kith_args *
 	struct kith_install in;
 	enum kith_exit got = kith_install_find(&in, c, state, config);
 
+	kith_args_ignore(c, a, "name zone service no-services external days seed authority",
+			 "init --identity");
 	if (got == KITH_EXIT_YES)
 		got = print_identity(c, &in, kith_args_has(a, "describe"));
 	kith_install_close(&in);

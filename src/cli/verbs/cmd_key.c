@@ -29,13 +29,33 @@
 enum { ID_TEXT = KITH_KEY_ID_TEXT };
 
 static const struct kith_flag kith_key_flags[] = {
-	{"first", 'f', NULL, "add: also send with this key from now on"},
-	{"authority", 'a', "FILE", "use the keys in this authority file, not this host's"},
-	{"grace", 0, "DURATION", "rotate: how long the old key fetches the new (30d)"},
-	{"end-grace", 0, NULL, "rotate: end that period now, and keep the key"},
-	{"new", 0, "FILE", "passphrase: read the new one from FILE (default: prompt)"},
+	{"first", 'f', NULL, "also send with this key from now on"},
+	{"authority", 'a', "FILE", "use the keys in this authority file"},
+	{"grace", 0, "DURATION", "how long the old key fetches the new (30d)"},
+	{"end-grace", 0, NULL, "end that period now, and keep the key"},
+	{"new", 0, "FILE", "read the new passphrase from FILE (default: prompt)"},
 	{"state", 0, "DIR", "the state directory"},
 	{NULL, 0, NULL, NULL},
+};
+
+static const struct kith_subcommand subcommands[] = {
+	{"rotate", "", 0, 0, "authority grace end-grace", "new",
+	 "Replaces the cluster key on all members and in the authority file. Repeat the\n"
+	 "command after a failure. Older tickets and pools admit hosts only during the\n"
+	 "grace period, so let --grace outlast them."},
+	{"new", "", 0, 0, "", "grace end-grace", "Prints a new cluster key, for kith key add."},
+	{"list", "", 0, 0, "authority state", "grace end-grace",
+	 "Lists the cluster keys that this host accepts. The first key sends."},
+	{"add", "FILE", 1, 1, "first authority state", "grace end-grace",
+	 "Makes this host accept the key in FILE (- is standard input) at once."},
+	{"drop", "KEY", 1, 1, "authority state", "grace end-grace",
+	 "Makes this host stop accepting a key at once. kith key list shows its name."},
+	{"copy", "FILE", 1, 1, "authority", "grace end-grace",
+	 "Gives the file of --authority the cluster keys of FILE (- is standard input),\n"
+	 "which is an authority file, a ticket or a member's cluster.join."},
+	{"passphrase", "FILE", 1, 1, "new", "grace end-grace",
+	 "Sets, changes or removes the passphrase of an authority file."},
+	{NULL, NULL, 0, 0, NULL, NULL, NULL},
 };
 
 /* A file with cluster keys, and where it has them. */
@@ -452,27 +472,12 @@ static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a
 	const char *word = a->operands[0], *what = a->operand_count > 1 ? a->operands[1] : NULL;
 	const bool is_passphrase = strcmp(word, "passphrase") == 0;
 	const bool is_copy = strcmp(word, "copy") == 0;
-	const bool is_change =
-		strcmp(word, "add") == 0 || strcmp(word, "drop") == 0 || is_copy || is_passphrase;
 	struct kith_authority_lock lock = {.path = NULL};
 	struct ring k = {.path = ""};
 	enum kith_exit got = KITH_EXIT_YES;
 
-	if (!is_change && !is_rotation(a) && strcmp(word, "new") != 0 && strcmp(word, "list") != 0)
-		return kith_cli_fail(
-			c, KITH_EXIT_USAGE, "usage", "see kith help key",
-			"key: unknown subcommand '%s': use rotate, new, list, add, drop, copy or "
-			"passphrase",
-			word);
-	if (is_change != (what != NULL))
-		return kith_cli_fail(
-			c, KITH_EXIT_USAGE, "usage", "see kith help key",
-			is_change ? "key %s: missing argument" : "key %s takes no argument", word);
 	if (is_rotation(a))
 		return kith_rotation_run(c, a);
-	if (kith_args_has(a, "grace") || kith_args_has(a, "end-grace"))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
-				     "key %s has no grace period; only key rotate has one", word);
 	if (is_copy && !kith_args_has(a, "authority"))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help key",
 				     "key copy: name the file to change with --authority");
@@ -480,7 +485,9 @@ static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a
 		return make(c);
 	if (is_passphrase)
 		return passphrase(c, what, kith_args_get(a, "new"));
-	if (is_change && kith_args_has(a, "authority"))
+	if (!is_copy && kith_args_has(a, "authority"))
+		kith_args_ignore(c, a, "state", "the keys of an authority file");
+	if (what != NULL && kith_args_has(a, "authority"))
 		got = kith_admit_lock_file(c, kith_args_get(a, "authority"), &lock);
 	if (got == KITH_EXIT_YES)
 		got = ring_read(c, a, &k);
@@ -507,7 +514,6 @@ const struct kith_verb kith_verb_key = {
 		"  kith key add FILE          accept the new key\n"
 		"  kith key add --first FILE  send with it\n"
 		"  kith key drop OLD          stop accepting the old key; list shows its name\n"
-		"Each step takes effect at once. Copy FILE with ssh (- is standard input).\n"
 		"copy gives the file of --authority the cluster keys of another file.\n"
 		"passphrase changes the passphrase of an authority file. See kith-admission(7).",
 	.flags = kith_key_flags,
@@ -515,6 +521,7 @@ const struct kith_verb kith_verb_key = {
 	.operands_max = 2,
 	.operands = KITH_OPERANDS_WORDS,
 	.words = "rotate new list add drop copy passphrase",
+	.subcommands = subcommands,
 	.via = via,
 	.run = kith_cmd_key,
 };

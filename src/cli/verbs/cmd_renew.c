@@ -536,6 +536,10 @@ static enum kith_exit kith_cmd_renew(struct kith_cli *c, const struct kith_args 
 	struct kith_authority_lock lock = {.path = NULL};
 	enum kith_exit got = read_flags(&r);
 
+	if (!kith_args_has(a, "install"))
+		kith_args_ignore(c, a, "force", "renew without --install");
+	if (kith_args_has(a, "file"))
+		kith_args_ignore(c, a, "within", "renew --file");
 	if (got == KITH_EXIT_YES && r.is_auto)
 		return kith_renewer_each(c, a, renew_with);
 	if (got == KITH_EXIT_YES)

@@ -301,6 +301,8 @@ static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args
 
 	if (got != KITH_EXIT_YES)
 		return got;
+	if (!is_ticket)
+		kith_args_ignore(c, a, "expel", "revoke without --ticket");
 	got = kith_signer_open(c, &t.signer, true);
 	kith_impact_init(&t.impact, &t.signer);
 	if (got == KITH_EXIT_YES)

@@ -24,6 +24,17 @@ const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, con
 	return NULL;
 }
 
+enum kith_exit kith_subcommand_find(struct kith_cli *c, const struct kith_verb *verb, const char *name,
+				    const struct kith_subcommand **found)
+{
+	for (*found = verb->subcommands; *found != NULL && (*found)->name != NULL; ++*found)
+		if (strcmp((*found)->name, name) == 0)
+			return KITH_EXIT_YES;
+	*found = NULL;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "unknown subcommand '%s'; usage: kith %s %s",
+			     name, verb->name, verb->args);
+}
+
 /* What those who come from Serf or Consul type. */
 static const struct kith_verb *from_elsewhere(const struct kith_verb *const *verbs, const char *name)
 {

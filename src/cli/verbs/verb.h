@@ -30,6 +30,17 @@ enum kith_via {
 	KITH_VIA_REFUSED   /* the command acts on this host's files or programs */
 };
 
+/* The lists name flags of the verb, separated by blanks. A flag that is in neither list only causes a
+ * warning, so that the scripts that pass it keep working. */
+struct kith_subcommand {
+	const char *name; /* NULL ends a table */
+	const char *args;
+	int operands_min, operands_max; /* after its name; max -1: any number */
+	const char *flags;
+	const char *refused; /* to ignore one of these could do harm; "*" stands for all others */
+	const char *help;
+};
+
 struct kith_verb {
 	const char *group;    /* "look", "test", "change", "manage" */
 	const char *name;
@@ -40,6 +51,7 @@ struct kith_verb {
 	int operands_min, operands_max; /* max -1: any number */
 	enum kith_operands operands;
 	const char *words; /* blank-separated; or NULL */
+	const struct kith_subcommand *subcommands; /* the first operand names one; or NULL */
 	enum kith_via (*via)(const struct kith_args *a); /* NULL: KITH_VIA_USED */
 	enum kith_exit (*run)(struct kith_cli *c, const struct kith_args *a);
 };
@@ -100,6 +112,9 @@ enum kith_via kith_via_ignored(const struct kith_args *a);
 enum kith_via kith_via_refused(const struct kith_args *a);
 /* NULL: no such verb. */
 const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, const char *name);
+/* USAGE: the verb has no such subcommand. */
+enum kith_exit kith_subcommand_find(struct kith_cli *c, const struct kith_verb *verb, const char *name,
+				    const struct kith_subcommand **found);
 /* The verb that was probably meant, or NULL. */
 const struct kith_verb *kith_verb_guess(const struct kith_verb *const *verbs, const char *name);
 
