@@ -108,7 +108,8 @@ static void inherit(struct rotation *r)
 		r->announced.keys[i].grace_until_s = 0;
 }
 
-/* The next announcement repeats parts of the last one, so kithd must not be able to invent that. */
+/* The next announcement repeats parts of the last one, so kithd must not be able to invent that.
+ * Of a replaced authority only the number stays, because members refuse a lower one. */
 static enum kith_exit read_announcement(struct rotation *r)
 {
 	const char *hex = kith_reply_text(&r->progress, r->progress.root, "announcement", "");
@@ -125,7 +126,7 @@ static enum kith_exit read_announcement(struct rotation *r)
 				     "kithd reports a rotation whose signature is wrong");
 	kith_authority_id(signer.b, r->announced.signer);
 	if (!kith_same_id(&signer, &chain->own) && !is_first_or_heir(chain, signer))
-		r->announced = (struct kith_announcement){.step = 0};
+		r->announced = (struct kith_announcement){.number = r->announced.number};
 	else if (kith_reply_bool(kith_vouch_find(&r->view.known, &signer), "retired", false))
 		inherit(r);
 	return KITH_EXIT_YES;
