@@ -322,6 +322,12 @@ def over_ssh():
     done = c.kith("renew", "--json", "--install", "-", "-a", "r", stdin=Path("renewer.sent").read_text())
     check("--renewer keeps the limits of the host's former renewer",
           c.scope(json.loads(done.stdout)["authority"]) == before)
+    for days, is_replaced in (("500", False), ("300", True)):
+        installed = c.renewer("for" + days, "--days", days)
+        c.first.mock_ssh(renewer={"id": list(bytes.fromhex(installed))})
+        said = c.kith(*admit, "--renewer").stderr
+        check(f"--renewer {'replaces' if is_replaced else 'keeps'} a renewer with {days} days left",
+              ("renewer installed" in said) == is_replaced, said)
 
 
 def stolen_renewer():
@@ -384,6 +390,7 @@ def heir():
     c.refuses("but not the thief's", ["added"], "added", *HEIR)
     said = c.kith("authority", "retire", "--heir", "new.authority", *ROOT).stderr
     check("an inherited key that the log lacks is named", re.findall(r"takes over (\w+)", said) == [ticket])
+    check("handlers get the heir's id", "issuer=" + c.member("a")["issuer"] in said, said)
     os.remove("prod.authority")
     c.refuses("an heir needs only the old log to tell them apart", ["added", "widened"], "--all", *HEIR)
     check("and renews the honest host", c.member("late")["issuer"] == c.member("a")["issuer"])

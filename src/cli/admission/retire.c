@@ -483,6 +483,11 @@ static enum kith_exit report(const struct retirement *t)
 		     t->target_text);
 	advise_renewers(t);
 	if (t->heir != NULL)
+		fprintf(t->c->err,
+			"kith: warning: a handler with from = issuer=%s ignores the heir's hosts\n"
+			"      Give it issuer=%s instead.\n",
+			t->target_text, t->heir_text);
+	if (t->heir != NULL)
 		kith_cli_say(
 			t->c,
 			"Keep its signing log beside %s, which needs that log to renew the "

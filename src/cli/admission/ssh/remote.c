@@ -393,6 +393,13 @@ static enum kith_exit install_renewer(struct admission *x, const struct kith_mid
 	return got;
 }
 
+/* Returns whether a renewer ends before a full certificate would, and a new one lasts longer. */
+static bool is_ending(const struct admission *x, uint32_t until_s)
+{
+	return until_s < (int64_t)time(NULL) + KITH_ADMIT_DAYS * INT64_C(86400) &&
+	       until_s < kith_vouch_own_scope(x->signer->file).until;
+}
+
 static bool is_in_force(const struct admission *x, const struct kith_mid *id)
 {
 	const struct kith_signed_entry *e = kith_signed_find(&x->signer->log, id);
@@ -408,6 +415,7 @@ static bool is_in_force(const struct admission *x, const struct kith_mid *id)
 
 static enum kith_exit mend_renewer(struct admission *x)
 {
+	const struct kith_delegation *own;
 	struct kith_mid id;
 	bool is_orphaned;
 
@@ -419,6 +427,9 @@ static enum kith_exit mend_renewer(struct admission *x)
 	is_orphaned = kith_reply_bool(x->reply.root, "orphaned", false);
 	if (kith_signer_ask(x->c, x->signer, true) != KITH_EXIT_YES)
 		return x->c->failure.exit;
+	own = kith_chain_find(&x->signer->chain, &x->chain.own, &id);
+	if (x->wants_renewer && own != NULL && is_ending(x, own->scope.until))
+		return install_renewer(x, &id);
 	if (is_orphaned || !is_in_force(x, &id)) {
 		if (x->wants_renewer)
 			return install_renewer(x, &id);
@@ -426,8 +437,7 @@ static enum kith_exit mend_renewer(struct admission *x)
 			"kith: warning: the cluster does not accept the renewer on %s; add "
 			"--renewer to replace it\n",
 			x->m->name);
-	} else if (x->wants_renewer &&
-		   kith_chain_find(&x->signer->chain, &x->chain.own, &id) == NULL) {
+	} else if (x->wants_renewer && own == NULL) {
 		fprintf(x->c->err,
 			"kith: warning: %s keeps the working renewer of another authority\n"
 			"      For the hosts of this authority, give --renewer to another host.\n",
@@ -489,7 +499,7 @@ static enum kith_exit add_renewer_by_script(struct admission *x)
 		fprintf(x->c->err,
 			"kith: warning: %s keeps a renewer that is not in this signing log\n",
 			x->m->name);
-	else if (e->kind == KITH_SIGNED_ENDED || (int64_t)e->cert.not_after <= (int64_t)time(NULL))
+	else if (e->kind == KITH_SIGNED_ENDED || is_ending(x, e->cert.not_after))
 		return install_renewer(x, &x->described.renewer);
 	return KITH_EXIT_YES;
 }
