@@ -33,7 +33,6 @@ static void add_identity(struct search *s, const struct kith_mid *id, const char
 			 const char *date)
 {
 	const struct kith_signed_entry *e = kith_signed_find(&s->signer->log, id);
-	char hex[KITH_ID_TEXT];
 
 	if (s->count == IDENTITIES_MAX ||
 	    (e != NULL && e->signed_as != KITH_SIGNED_ENDED &&
@@ -43,10 +42,10 @@ static void add_identity(struct search *s, const struct kith_mid *id, const char
 		if (kith_same_id(&s->ids[i], id))
 			return;
 	s->ids[s->count++] = *id;
-	kith_hex_write(id->b, sizeof(id->b), hex);
-	kith_cli_say(
-		s->c, "kithd does not list %s; %s has %s on %.10s%s.", s->name, source, hex, date,
-		e != NULL && e->kind == KITH_SIGNED_ENDED ? ", whose revocation is logged" : "");
+	kith_cli_say(s->c, "kithd does not list %s; %s has %s on %.10s%s.", s->name, source,
+		     KITH_HEX(id), date,
+		     e != NULL && e->kind == KITH_SIGNED_ENDED ? ", whose revocation is logged"
+							       : "");
 }
 
 static void search_log(struct search *s, const struct kith_signed *log, const char *source)
@@ -226,27 +225,24 @@ static bool is_first_in_force(const struct kith_chain *chain, const struct kith_
 static void advise_ticket(struct kith_cli *c, const struct kith_delegation *d,
 			  const struct kith_certificate *cert, const char *host)
 {
-	char hex[KITH_ID_TEXT];
-
 	if (memcmp(d->id.b, cert->issuer, sizeof(d->id.b)) == 0)
 		kith_cli_say(c, "Its ticket can admit it again.");
 	else if (*host == '\0' || kith_globs_match(d->scope.name, kith_bytes_of(host)))
 		kith_cli_say(c, "If it held this ticket for %s, it can join again.", d->scope.name);
 	else
 		return;
-	kith_hex_write(d->id.b, sizeof(d->id.b), hex);
 	kith_cli_say(c, "  Give the ticket's other hosts a new one, then: kith revoke --ticket %s",
-		     hex);
+		     KITH_HEX(&d->id));
 }
 
 /* A host that is admitted repeatedly can collect identities that the cluster has never seen. */
 static void advise_identity(struct kith_cli *c, const struct kith_signed_entry *e)
 {
-	char hex[KITH_ID_TEXT], date[KITH_DATE_TEXT];
+	char date[KITH_DATE_TEXT];
 
-	kith_hex_write(e->id.b, sizeof(e->id.b), hex);
 	kith_cli_say(c, "If it held the other identity of %s, signed on %s:\n  kith revoke %s",
-		     e->cert.name, kith_admit_date((uint32_t)(e->cert.serial / 1000), date), hex);
+		     e->cert.name, kith_admit_date((uint32_t)(e->cert.serial / 1000), date),
+		     KITH_HEX(&e->id));
 }
 
 void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
@@ -254,7 +250,6 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
 {
 	const struct kith_signed_entry *logged = kith_signed_find(&signer->log, id);
 	const char *host = logged != NULL ? logged->cert.name : cert->name;
-	char hex[KITH_ID_TEXT];
 
 	for (size_t i = 0; i < signer->log.count; i++) { /* kithd may lack or conceal these */
 		const struct kith_signed_entry *e = &signer->log.all[i];
@@ -272,14 +267,13 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
 
 		if (!is_first_in_force(&signer->chain, d))
 			continue;
-		kith_hex_write(d->id.b, sizeof(d->id.b), hex);
 		if (d->scope.flags == 0 && (e == NULL || e->kind == KITH_SIGNED_DELEGATION))
 			advise_renewer(c, &signer->log, &d->id, host);
 		else if (d->scope.flags == KITH_VOUCH_POOL)
 			kith_cli_say(c,
 				     "If it held the pool for %s, or a valid ticket of that pool, "
 				     "expel all the pool's hosts:\n  kith revoke --ticket %s",
-				     d->scope.name, hex);
+				     d->scope.name, KITH_HEX(&d->id));
 		else if (d->scope.flags == KITH_VOUCH_TICKET)
 			advise_ticket(c, d, cert, host);
 	}

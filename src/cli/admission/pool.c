@@ -4,8 +4,8 @@
 #include "cli/admission/file/admit_io.h"
 #include "cli/admission/signer/delivery.h"
 #include "cli/common/text.h"
-#include "cli/rpc/pages.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum kith_exit kith_pool_read_max(struct kith_cli *c, const struct kith_args *a,
@@ -41,18 +41,12 @@ static enum kith_exit check_member(struct kith_cli *c, const char *id)
 
 static enum kith_exit check_members(struct kith_cli *c)
 {
-	static const struct kith_listing members = {"kith.members", "members", NULL};
-	struct kith_pages p = {.all = NULL};
-	enum kith_exit got = kith_pages_fetch(c, NULL, &members, &p);
-	struct kith_value member;
+	struct kith_listed_ids ids;
+	enum kith_exit got = kith_delivery_list(c, false, &ids);
 
-	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++) {
-		struct kith_value_walk walk = kith_pages_walk(&p, i, &members);
-
-		while (got == KITH_EXIT_YES && kith_value_next(&walk, &member))
-			got = check_member(c, kith_reply_text(&p.all[i], member, "id", ""));
-	}
-	kith_pages_fini(&p);
+	for (size_t i = 0; got == KITH_EXIT_YES && i < ids.count; i++)
+		got = check_member(c, KITH_HEX(&ids.all[i]));
+	free(ids.all);
 	return got;
 }
 

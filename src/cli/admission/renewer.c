@@ -50,7 +50,6 @@ static enum kith_exit introduce(struct kith_cli *c, struct kith_signer *s, bool 
 	enum kith_exit got = kith_signer_open(c, s, true);
 	const bool is_accepted = kith_vouch_is_accepted(&s->known, &s->chain.own);
 	const bool sends = !lists_delegation(s) || (installs && is_accepted);
-	char id[KITH_ID_TEXT];
 	bool is_told;
 
 	for (unsigned i = 0; got == KITH_EXIT_YES && sends && i < f->vouching_count; i++)
@@ -61,10 +60,9 @@ static enum kith_exit introduce(struct kith_cli *c, struct kith_signer *s, bool 
 	if (got != KITH_EXIT_YES || !lists_delegation(s) ||
 	    !kith_reply_bool(kith_vouch_find(&s->known, &s->chain.own), "retired", false))
 		return got;
-	kith_hex_write(s->chain.own.b, sizeof(s->chain.own.b), id);
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "retired",
 			     s->chain.is_pool ? "remove the pool's file" : setup_hint,
-			     "authority %s is retired", id);
+			     "authority %s is retired", KITH_HEX(&s->chain.own));
 }
 
 static bool renews(const struct kith_authority_file *f)

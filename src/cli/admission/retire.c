@@ -126,7 +126,6 @@ static enum kith_exit check_rights(struct retirement *t)
 static void name_unused_keys(const struct retirement *t)
 {
 	const struct kith_signer *s = &t->signer;
-	char id_text[KITH_ID_TEXT];
 
 	if (t->heir == NULL || !kith_same_id(&t->what.target, &s->chain.own))
 		return;
@@ -139,11 +138,10 @@ static void name_unused_keys(const struct retirement *t)
 		if (kith_chain_find(&s->chain, &s->chain.own, &e->id) != NULL ||
 		    kith_chain_find(&s->chain, &t->what.heir, &e->id) != NULL)
 			continue;
-		kith_hex_write(e->id.b, sizeof(e->id.b), id_text);
 		fprintf(t->c->err,
 			"kith: warning: the heir cannot take over %s (%s), which no member knows\n"
 			"      If you need that key, create a new one with the heir's file.\n",
-			id_text, e->cert.name);
+			KITH_HEX(&e->id), e->cert.name);
 	}
 }
 
@@ -199,7 +197,6 @@ static bool is_narrowed_in_heir_log(const struct retirement *t, const struct kit
 /* The heir's signature would make an outdated scope the valid one again. */
 static enum kith_exit check_current(struct retirement *t)
 {
-	char id_text[KITH_ID_TEXT];
 	struct kith_vouching scope;
 
 	for (size_t at = 0; next_delegation(t, &at, &scope);) {
@@ -207,14 +204,13 @@ static enum kith_exit check_current(struct retirement *t)
 
 		if (!d->is_outdated && !is_narrowed_in_heir_log(t, d, &scope))
 			continue;
-		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
 		return kith_cli_fail(
 			t->c, KITH_EXIT_REFUSED, "unverified",
 			"retire that delegate first, or send its scope again, with all its flags: "
 			"kith authority vouch NAME",
 			"kithd lists an outdated delegation to %s: the %ssigning log has "
 			"a later one",
-			id_text, d->is_outdated ? "" : "heir's ");
+			KITH_HEX(&d->id), d->is_outdated ? "" : "heir's ");
 	}
 	return KITH_EXIT_YES;
 }
@@ -270,7 +266,6 @@ static struct kith_value_walk revocations(const struct retirement *t)
 static size_t name_unproven_revocations(const struct retirement *t)
 {
 	struct kith_value_walk walk = revocations(t);
-	char id_text[KITH_ID_TEXT];
 	size_t unproven = 0;
 	struct kith_mid id;
 	uint32_t until;
@@ -281,9 +276,8 @@ static size_t name_unproven_revocations(const struct retirement *t)
 		if (e != NULL && e->kind == KITH_SIGNED_ENDED)
 			continue;
 		unproven++;
-		kith_hex_write(id.b, sizeof(id.b), id_text);
 		fprintf(t->c->err, "kithd reports that %s is revoked; the signing log does not\n",
-			id_text);
+			KITH_HEX(&id));
 	}
 	return unproven;
 }
@@ -329,11 +323,9 @@ static void warn_if_wider_than_heirs(const struct retirement *t, const struct ki
 				     const struct kith_vouching *scope)
 {
 	const struct kith_delegation *own = kith_chain_find(&t->signer.chain, &t->what.heir, id);
-	char id_text[KITH_ID_TEXT];
 
-	kith_hex_write(id->b, sizeof(id->b), id_text);
 	if (own != NULL)
-		(void)kith_limits_warn(t->c, id_text, kith_limits_of_scope(&own->scope),
+		(void)kith_limits_warn(t->c, KITH_HEX(id), kith_limits_of_scope(&own->scope),
 				       kith_limits_of_scope(scope));
 }
 
@@ -341,7 +333,6 @@ static void warn_if_wider_than_heirs(const struct retirement *t, const struct ki
 static void warn_of_long_tickets(const struct retirement *t)
 {
 	const struct kith_chain *chain = &t->signer.chain;
-	char id_text[KITH_ID_TEXT];
 
 	for (size_t i = 0; t->heir != NULL && i < chain->count; i++) {
 		const struct kith_delegation *d = &chain->all[i];
@@ -350,12 +341,11 @@ static void warn_of_long_tickets(const struct retirement *t)
 		    kith_vouch_end_s(&d->scope) <= kith_vouch_end_s(&t->heir->scope) ||
 		    !kith_chain_is_above(chain, &t->what.target, &d->id))
 			continue;
-		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
 		fprintf(t->c->err,
 			"kith: warning: new hosts of ticket %s may sign for longer than the heir "
 			"allows\n"
 			"      The members would refuse them, so create a new ticket.\n",
-			id_text);
+			KITH_HEX(&d->id));
 	}
 }
 
@@ -458,18 +448,16 @@ static void advise_renewers(const struct retirement *t)
 {
 	const struct kith_chain *chain = &t->impact.after;
 	const struct kith_delegation *target = kith_chain_find(chain, &chain->own, &t->what.target);
-	char id_text[KITH_ID_TEXT];
 
 	for (size_t i = 0; target != NULL && target->scope.flags == 0 && i < chain->count; i++) {
 		const struct kith_delegation *d = &chain->all[i];
 
 		if (d->scope.flags != 0 || d->is_retired || !kith_same_id(&d->by, &chain->own))
 			continue;
-		kith_hex_write(d->id.b, sizeof(d->id.b), id_text);
 		kith_cli_say(t->c,
 			     "If it was stolen, retire renewer %s too, which may have extended the "
 			     "thief's certificates.",
-			     id_text);
+			     KITH_HEX(&d->id));
 	}
 }
 

@@ -9,21 +9,13 @@
 
 enum {
 	POLL_MS = 20,
-	OLD_DISK_WAIT_S = 5 /* an older kithd then answers although its write has not ended */
+	OLD_DISK_WAIT_MS = 5000 /* an older kithd then answers although its write has not ended */
 };
 
 static const char higher_hint[] = "repeat the command with the file of an authority above all its "
 				  "signers; see kith authority list";
 
 /* --- storing --------------------------------------------------------------------------------- */
-
-static kith_us now_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec * KITH_SECOND + now.tv_nsec / 1000;
-}
 
 /* An older kithd answers without "kept". Its status shows a failed write. */
 static bool is_disk_failing(const struct kith_cli *c)
@@ -47,14 +39,14 @@ enum kith_exit kith_revocation_send(struct kith_cli *c, const struct kith_signer
 {
 	char hex[2 * KITH_REVOCATION_HEIR_LEN + 1];
 	enum kith_exit got = kith_gate_revoke(c, signer, r->action, &r->what, r->until_s, hex);
-	kith_us sent_us;
+	int64_t sent_ms;
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	sent_us = now_us();
+	sent_ms = kith_now_ms();
 	got = kith_ask_plain(c, "kith.revoke", "revocation", hex, reply);
 	if (got != KITH_EXIT_YES || kith_reply_bool(reply->root, "kept", false) ||
-	    (now_us() - sent_us < OLD_DISK_WAIT_S * KITH_SECOND && !is_disk_failing(c)))
+	    (kith_now_ms() - sent_ms < OLD_DISK_WAIT_MS && !is_disk_failing(c)))
 		return got;
 	return kith_cli_fail(
 		c, KITH_EXIT_BUG, "not_stored",
@@ -87,12 +79,12 @@ static bool covers_unlisted(const struct kith_signer *s, const struct kith_mid *
 static enum kith_exit find_member(struct kith_cli *c, const char *id)
 {
 	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-	const kith_us start_us = now_us();
+	const int64_t start_ms = kith_now_ms();
 	struct kith_listed m;
 	enum kith_exit got;
 
 	while ((got = kith_delivery_find(c, id, &m)) == KITH_EXIT_YES &&
-	       (now_us() - start_us) / KITH_MS < c->timeout_ms)
+	       kith_now_ms() - start_ms < c->timeout_ms)
 		nanosleep(&pause, NULL);
 	return got;
 }

@@ -24,14 +24,6 @@ struct rotation {
 	int64_t grace_ms;
 };
 
-static uint64_t clock_ms(clockid_t clock)
-{
-	struct timespec now;
-
-	clock_gettime(clock, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 static uint64_t reported(const struct rotation *r, const char *path)
 {
 	return kith_reply_uint(r->progress.root, path, 0);
@@ -137,7 +129,6 @@ static enum kith_exit read_announcement(struct rotation *r)
 static enum kith_exit check_revocations(struct rotation *r)
 {
 	const struct kith_signed *log = &r->view.log;
-	char id[KITH_ID_TEXT];
 
 	for (size_t i = 0; i < log->count; i++) {
 		const struct kith_signed_entry *e = &log->all[i];
@@ -146,14 +137,13 @@ static enum kith_exit check_revocations(struct rotation *r)
 				? e->cert.serial / 1000 + (uint64_t)KITH_ADMIT_DAYS_MAX * DAY_S
 				: e->cert.not_after;
 
-		kith_hex_write(e->id.b, sizeof(e->id.b), id);
 		if (e->kind == KITH_SIGNED_ENDED && until_s > (uint64_t)time(NULL) &&
 		    !kith_signer_is_revoked(&r->view, &e->id, NULL))
 			return kith_cli_fail(
 				r->c, KITH_EXIT_REFUSED, "revocation_missing",
 				"first repeat that revocation or retirement",
 				"kithd lacks the revocation of %s, which could get the new key",
-				id);
+				KITH_HEX(&e->id));
 	}
 	return KITH_EXIT_YES;
 }
@@ -196,19 +186,10 @@ static enum kith_exit prepare(struct rotation *r)
 /* `second` may be NULL. */
 static enum kith_exit store_keys(struct rotation *r, const uint8_t *first, const uint8_t *second)
 {
-	struct kith_report report = {.text = NULL};
-	enum kith_exit got = KITH_EXIT_YES;
-	enum kith_file_result result;
-
 	r->file.cluster_key_count = second != NULL ? 2 : 1;
 	for (int i = 0; i < r->file.cluster_key_count; i++)
 		memcpy(r->file.cluster_keys[i], i == 0 ? first : second, KITH_KEY_LEN);
-	result = kith_authority_write(r->file.path, 0, &r->file, &report);
-	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(r->c, result, &report, r->file.path,
-					      "repeat the command to continue");
-	kith_report_clear(&report);
-	return got;
+	return kith_admit_write_authority(r->c, &r->file, 0, "repeat the command to continue");
 }
 
 static void show_progress(const struct rotation *r)
@@ -227,13 +208,13 @@ static void show_progress(const struct rotation *r)
 static enum kith_exit await_members(struct rotation *r)
 {
 	const uint64_t patience_ms = r->c->timeout_given ? (uint64_t)r->c->timeout_ms : PATIENCE_MS;
-	uint64_t moved_ms = clock_ms(CLOCK_MONOTONIC), shown_ms = moved_ms, fewest = UINT64_MAX;
+	uint64_t moved_ms = (uint64_t)kith_now_ms(), shown_ms = moved_ms, fewest = UINT64_MAX;
 	char names[KITH_ROTATION_NAMES_TEXT];
 	enum kith_exit got;
 
 	while ((got = read_progress(r)) == KITH_EXIT_YES &&
 	       (got = check_nobody_ahead(r)) == KITH_EXIT_YES) {
-		const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC),
+		const uint64_t now_ms = (uint64_t)kith_now_ms(),
 			       waiting = reported(r, "waiting.count");
 
 		if (reported(r, "number") != r->announced.number)
@@ -268,7 +249,7 @@ static enum kith_exit announce(struct rotation *r)
 {
 	uint8_t bytes[KITH_ANNOUNCEMENT_MAX];
 	const size_t len = kith_announcement_sign(&r->announced, &r->signer, &r->view.chain.cid,
-						  clock_ms(CLOCK_REALTIME), bytes);
+						  kith_admit_unix_ms(), bytes);
 	struct kith_ask q;
 	enum kith_exit got;
 

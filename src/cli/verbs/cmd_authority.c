@@ -163,20 +163,6 @@ static void endow(struct kith_authority_file *f, const struct kith_idfile *from)
 	f->vouching_count = from->vouching_count;
 }
 
-static enum kith_exit write_file(struct kith_cli *c, const char *path, bool is_new,
-				 const struct kith_authority_file *f)
-{
-	struct kith_report report = {.text = NULL};
-	const unsigned flags = is_new ? KITH_FILE_NEW : 0;
-	const enum kith_file_result result = kith_authority_write(path, flags, f, &report);
-	enum kith_exit got = KITH_EXIT_YES;
-
-	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, path, NULL);
-	kith_report_clear(&report);
-	return got;
-}
-
 /* Gives *v the end and the limits that an existing key keeps. */
 static enum kith_exit follow_former(struct kith_cli *c, const struct kith_args *a,
 				    const struct kith_signer *s, const struct kith_authority_file *f,
@@ -410,7 +396,7 @@ static enum kith_exit vouch(struct kith_cli *c, const struct kith_args *a, struc
 			got = kith_passphrase_seal(c, path, kith_args_get(a, "new"), &f);
 	}
 	if (got == KITH_EXIT_YES)
-		got = write_file(c, path, is_new, &f);
+		got = kith_admit_write_authority(c, &f, is_new ? KITH_FILE_NEW : 0, NULL);
 	kith_authority_unlock(&lock);
 	if (got == KITH_EXIT_YES && !is_new)
 		widened = kith_former_warn_delegate(c, path, &former, &v);

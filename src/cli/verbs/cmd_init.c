@@ -127,22 +127,6 @@ static enum kith_exit find_seeds(struct kith_cli *c, const struct kith_args *a,
 	return kith_admit_seeds(c, a, f);
 }
 
-static enum kith_exit write_authority(struct kith_cli *c, const char *path,
-				      const struct kith_authority_file *f)
-{
-	struct kith_report report = {.text = NULL};
-	enum kith_file_result result = kith_authority_write(path, KITH_FILE_NEW, f, &report);
-	enum kith_exit got = KITH_EXIT_YES;
-
-	if (result != KITH_FILE_OK)
-		got = kith_admit_file_failure(c, result, &report, path,
-					      result == KITH_FILE_EXISTS
-						      ? "admit more hosts with it: kith admit NAME --authority FILE"
-						      : "choose another path with --authority FILE");
-	kith_report_clear(&report);
-	return got;
-}
-
 /* The first member. Its own file needs no seed: it is the seed. */
 static enum kith_exit install_self(struct kith_cli *c, struct kith_install *in,
 				   const struct kith_authority_file *authority,
@@ -314,7 +298,8 @@ static enum kith_exit make_cluster(struct kith_cli *c, struct kith_install *in, 
 	if (got == KITH_EXIT_YES && m != NULL)
 		got = set_mark(c, in, f, true);
 	if (got == KITH_EXIT_YES)
-		got = write_authority(c, path, f);
+		got = kith_admit_write_authority(c, f, KITH_FILE_NEW,
+						 "choose another path with --authority FILE");
 	if (got != KITH_EXIT_YES)
 		return got;
 	if (m != NULL)

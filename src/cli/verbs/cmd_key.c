@@ -424,10 +424,8 @@ static enum kith_exit copy(struct kith_cli *c, struct ring *k, const char *path)
 
 static enum kith_exit passphrase(struct kith_cli *c, const char *path, const char *from)
 {
-	struct kith_report report = {.text = NULL};
 	struct kith_authority_lock lock;
 	struct kith_authority_file f;
-	enum kith_file_result result;
 	enum kith_exit got;
 
 	if (from == NULL && !kith_passphrase_may_ask())
@@ -440,16 +438,12 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 		got = kith_passphrase_open(c, path, &f);
 	if (got == KITH_EXIT_YES)
 		got = kith_passphrase_seal(c, path, from, &f);
-	if (got == KITH_EXIT_YES) {
-		result = kith_authority_write(path, 0, &f, &report);
-		if (result != KITH_FILE_OK)
-			got = kith_admit_file_failure(c, result, &report, path, NULL);
-	}
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_write_authority(c, &f, 0, NULL);
 	if (got == KITH_EXIT_YES)
 		kith_cli_say(c, f.is_sealed ? "%s has a new passphrase; existing copies keep the old one"
 					    : "%s has no passphrase: anyone who has the file can admit "
 					      "hosts", path);
-	kith_report_clear(&report);
 	kith_authority_unlock(&lock);
 	kith_authority_wipe(&f);
 	return got;

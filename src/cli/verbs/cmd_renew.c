@@ -54,8 +54,7 @@ struct run {
 	struct kith_signer *signer;
 	struct kith_chain *chain; /* the signer's */
 	struct kith_vouching scope; /* the file's, but it ends with the cluster's path to it */
-	struct kith_mid *listed; /* owned: all members; NULL if the command names some */
-	size_t listed_count;
+	struct kith_listed_ids listed; /* all members; empty if the command names some */
 	struct kith_confirm confirm;
 	kith_limit_set widened; /* by --install */
 	unsigned long within_days;
@@ -74,14 +73,6 @@ struct signed_one {
 	kith_limit_set widened;
 	bool leaves_ticket;
 };
-
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 /* --- signing --------------------------------------------------------------------------------- */
 
@@ -147,7 +138,7 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	memcpy(m->identity, old->identity, sizeof(m->identity));
 	if (r->is_auto)
 		(void)set_auto_dates(r, old, m);
-	else if (old->serial >= now_ms()) /* signed by a clock that was ahead */
+	else if (old->serial >= kith_admit_unix_ms()) /* signed by a clock that was ahead */
 		m->serial = old->serial + 1;
 	return kith_admit_check(r->c, m);
 }
@@ -163,7 +154,7 @@ static void explain_date(const struct run *r, const struct kith_certificate *old
 			     "parent must delegate again",
 			     old->name, kith_admit_date(scope.until, date));
 	else if (not_after / DAY_S <= old->not_after / DAY_S && scope.hours > 0 &&
-		 not_after + HOUR_S >= now_ms() / 1000 + (uint64_t)scope.hours * HOUR_S)
+		 not_after + HOUR_S >= kith_admit_unix_ms() / 1000 + (uint64_t)scope.hours * HOUR_S)
 		kith_cli_say(r->c, "%s gets no later date: this authority may sign for %d days at most",
 			     old->name, scope.hours / 24);
 	else if (not_after < old->not_after)
@@ -214,7 +205,7 @@ static enum kith_exit complete_view(struct run *r)
 	(void)kith_current_scope_fit(s, false, &any);
 	r->scope.until = any.until;
 	kith_signed_fini(&s->log);
-	got = kith_signed_read_hosts(r->c, s->file, r->listed, r->listed_count, &s->log);
+	got = kith_signed_read_hosts(r->c, s->file, r->listed.all, r->listed.count, &s->log);
 	kith_chain_apply_log(r->chain, &s->log, NULL);
 	return got;
 }
@@ -360,9 +351,9 @@ static enum kith_exit renew_listed(struct run *r)
 	enum kith_exit got = KITH_EXIT_YES;
 	char id[KITH_ID_TEXT];
 
-	for (size_t i = 0; i < r->listed_count && got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT;
+	for (size_t i = 0; i < r->listed.count && got != KITH_EXIT_UNREACHABLE && got != KITH_EXIT_TIMEOUT;
 	     i++) {
-		kith_hex_write(r->listed[i].b, sizeof(r->listed[i].b), id);
+		kith_hex_write(r->listed.all[i].b, sizeof(r->listed.all[i].b), id);
 		got = renew_member(r, id);
 		if (first.exit == KITH_EXIT_YES)
 			first = r->c->failure;
@@ -376,10 +367,11 @@ static enum kith_exit renew_listed(struct run *r)
 
 static enum kith_exit renew_members(struct run *r)
 {
-	enum kith_exit got = r->is_all ? kith_delivery_list(r->c, !r->is_auto, &r->listed, &r->listed_count)
-				       : KITH_EXIT_YES;
-	const size_t room = (size_t)r->a->operand_count + r->listed_count;
+	enum kith_exit got = r->is_all ? kith_delivery_list(r->c, false, &r->listed) : KITH_EXIT_YES;
+	const size_t room = (size_t)r->a->operand_count + r->listed.count;
 
+	if (r->listed.is_partial && !r->is_auto)
+		got = kith_delivery_refuse_partial(r->c);
 	if (got == KITH_EXIT_YES)
 		got = complete_view(r);
 	r->sent = got == KITH_EXIT_YES ? calloc(room + 1, sizeof(*r->sent)) : NULL;
@@ -523,7 +515,7 @@ static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES)
 		got = kith_args_has(a, "file") ? to_file(&r) : by_cluster(&r);
 	kith_confirm_fini(&r.confirm);
-	free(r.listed);
+	free(r.listed.all);
 	free(r.sent);
 	return got;
 }

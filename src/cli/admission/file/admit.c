@@ -39,12 +39,12 @@ enum kith_exit kith_admit_check(struct kith_cli *c, const struct kith_admit *m)
 }
 
 /* Not time(): that one may be a tick behind, in the second before. */
-static struct timespec wall_clock(void)
+uint64_t kith_admit_unix_ms(void)
 {
 	struct timespec now;
 
 	clock_gettime(CLOCK_REALTIME, &now);
-	return now;
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
 /* Hosts that are admitted in one go are not to end in one go: each takes its time from its key. */
@@ -73,15 +73,15 @@ uint8_t kith_admit_rights(const struct kith_admit *m)
 enum kith_exit kith_admit_fill(struct kith_cli *c, const struct kith_admit *m,
 			       struct kith_certificate *cert)
 {
-	const struct timespec now = wall_clock();
+	const uint64_t now_ms = kith_admit_unix_ms();
 
 	if (kith_admit_check(c, m) != KITH_EXIT_YES)
 		return KITH_EXIT_USAGE;
 	memset(cert, 0, sizeof(*cert));
 	cert->rights = kith_admit_rights(m);
 	memcpy(cert->identity, m->identity, KITH_KEY_LEN);
-	cert->serial = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-	cert->not_after = (uint32_t)((uint64_t)now.tv_sec + life_s(m));
+	cert->serial = now_ms;
+	cert->not_after = (uint32_t)(now_ms / 1000 + life_s(m));
 	if (m->serial != 0)
 		cert->serial = m->serial;
 	if (m->not_after != 0)

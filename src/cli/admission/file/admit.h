@@ -32,6 +32,7 @@ struct kith_admit {
 enum kith_exit kith_admit_check(struct kith_cli *c, const struct kith_admit *m);
 /* Refuses a trailing dot in the name or zone of a new member. Renewals keep theirs. */
 enum kith_exit kith_admit_check_dots(struct kith_cli *c, const char *name);
+uint64_t kith_admit_unix_ms(void);
 /* Returns the rights that its certificate gets. */
 uint8_t kith_admit_rights(const struct kith_admit *m);
 /* Checks the request, and fills in its unsigned certificate. */

@@ -28,6 +28,19 @@ enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, c
 	return got;
 }
 
+enum kith_exit kith_admit_write_authority(struct kith_cli *c, const struct kith_authority_file *f,
+					  unsigned flags, const char *hint)
+{
+	struct kith_report report = {.text = NULL};
+	const enum kith_file_result result = kith_authority_write(f->path, flags, f, &report);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (result != KITH_FILE_OK)
+		got = kith_admit_file_failure(c, result, &report, f->path, hint);
+	kith_report_clear(&report);
+	return got;
+}
+
 enum kith_exit kith_admit_find_sealed(struct kith_cli *c, const struct kith_args *a,
 				      struct kith_authority_file *f)
 {

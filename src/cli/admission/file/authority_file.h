@@ -16,6 +16,9 @@ enum kith_exit kith_admit_find_sealed(struct kith_cli *c, const struct kith_args
 				      struct kith_authority_file *f);
 enum kith_exit kith_admit_read_authority(struct kith_cli *c, const char *path, const char *hint,
 					 struct kith_authority_file *f);
+/* `flags` are those of kith_file_write(). `hint` follows a failure, and may be NULL. */
+enum kith_exit kith_admit_write_authority(struct kith_cli *c, const struct kith_authority_file *f,
+					  unsigned flags, const char *hint);
 /* Returns true if a command in this directory finds that file without --authority. */
 bool kith_admit_is_default(const char *path);
 /* Calls `visit` with each readable *.authority and *.pool in the directory of `beside`, or in the

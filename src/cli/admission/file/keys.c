@@ -42,6 +42,12 @@ enum kith_exit kith_admit_key(struct kith_cli *c, uint8_t key[KITH_KEY_LEN])
 	return KITH_EXIT_YES;
 }
 
+const char *kith_id_hex(const struct kith_mid *id, char hex[KITH_ID_TEXT])
+{
+	kith_hex_write(id->b, sizeof(id->b), hex);
+	return hex;
+}
+
 void kith_key_id(const uint8_t key[KITH_KEY_LEN], char out[KITH_KEY_ID_TEXT])
 {
 	const struct kith_bytes part = {key, KITH_KEY_LEN};

@@ -9,7 +9,11 @@
 
 #include <kith/broadcast.h>
 
-enum { KITH_KEY_ID_TEXT = 2 * KITH_KEY_ID_LEN + 1 };
+enum { KITH_ID_TEXT = 2 * 16 + 1, KITH_KEY_ID_TEXT = 2 * KITH_KEY_ID_LEN + 1 };
+
+/* Returns the id in hex. The macro's text lasts until the end of the enclosing block. */
+const char *kith_id_hex(const struct kith_mid *id, char hex[KITH_ID_TEXT]);
+#define KITH_HEX(id) kith_id_hex(id, (char[KITH_ID_TEXT]){0})
 
 /* Keeps keys out of core dumps and from debuggers. Call it before a key is read or created. */
 void kith_admit_forbid_dumps(void);

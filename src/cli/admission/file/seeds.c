@@ -11,10 +11,8 @@
 static enum kith_exit replace(struct kith_cli *c, const struct kith_args *a,
 			      struct kith_authority_file *f)
 {
-	struct kith_report report = {.text = NULL};
 	struct kith_authority_lock lock;
 	char path[sizeof(f->path)];
-	enum kith_file_result result;
 	enum kith_exit got;
 
 	memcpy(path, f->path, sizeof(path));
@@ -24,12 +22,8 @@ static enum kith_exit replace(struct kith_cli *c, const struct kith_args *a,
 	f->seed_count = 0;
 	for (int i = 1; got == KITH_EXIT_YES && i < a->operand_count; i++)
 		got = kith_admit_add_seed(c, "seeds", a->operands[i], f);
-	if (got == KITH_EXIT_YES) {
-		result = kith_authority_write(path, 0, f, &report);
-		if (result != KITH_FILE_OK)
-			got = kith_admit_file_failure(c, result, &report, path, NULL);
-	}
-	kith_report_clear(&report);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_write_authority(c, f, 0, NULL);
 	kith_authority_unlock(&lock);
 	return got;
 }

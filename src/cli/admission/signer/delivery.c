@@ -2,7 +2,7 @@
 #include "cli/admission/signer/delivery.h"
 
 #include "base/text.h"
-#include "cli/rpc/ask.h"
+#include "cli/admission/signer/calls.h"
 #include "cli/rpc/pages.h"
 
 #include <errno.h>
@@ -12,11 +12,6 @@
 
 enum { POLL_MS = 100, POLLS_PER_RESEND = 10, ID_PREFIX_MIN = 4 };
 
-bool kith_delivery_is_partial(const struct kith_pages *members)
-{
-	return members->count > 0 && !kith_reply_bool(members->all[0].root, "ready", true);
-}
-
 enum kith_exit kith_delivery_refuse_partial(struct kith_cli *c)
 {
 	return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "not_ready",
@@ -24,29 +19,33 @@ enum kith_exit kith_delivery_refuse_partial(struct kith_cli *c)
 			     "kithd is not ready, so it may not list all hosts that this concerns");
 }
 
-enum kith_exit kith_delivery_list(struct kith_cli *c, bool needs_all, struct kith_mid **ids,
-				  size_t *count)
+static void ask_for_all(struct kith_writer *w, const struct kith_args *a)
 {
-	static const struct kith_listing members = {"kith.members", "members", NULL};
+	(void)a;
+	kith_write_key_bool(w, "all", true);
+}
+
+enum kith_exit kith_delivery_list(struct kith_cli *c, bool includes_left,
+				  struct kith_listed_ids *ids)
+{
+	const struct kith_listing members = {"kith.members", "members",
+					     includes_left ? ask_for_all : NULL};
 	struct kith_pages p = {.all = NULL};
 	enum kith_exit got = kith_pages_fetch(c, NULL, &members, &p);
 	struct kith_value member;
 	size_t room = 1;
 
-	if (got == KITH_EXIT_YES && needs_all && kith_delivery_is_partial(&p))
-		got = kith_delivery_refuse_partial(c);
 	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
 		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
-	*ids = calloc(room, sizeof(**ids));
-	*count = 0;
-	if (*ids == NULL)
+	*ids = (struct kith_listed_ids){.all = calloc(room, sizeof(*ids->all))};
+	if (ids->all == NULL)
 		got = kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the members");
 	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++) {
 		struct kith_value_walk walk = kith_pages_walk(&p, i, &members);
 
+		ids->is_partial |= !kith_reply_bool(p.all[i].root, "ready", true);
 		while (kith_value_next(&walk, &member))
-			*count += kith_hex_read(kith_reply_text(&p.all[i], member, "id", ""),
-						(*ids)[*count].b, sizeof(**ids)) == 0;
+			ids->count += kith_vouch_read_id(member, "id", &ids->all[ids->count]);
 	}
 	kith_pages_fini(&p);
 	return got;

@@ -10,10 +10,9 @@
 #include "cli/admission/file/limits.h"
 #include "cli/admission/log/log_index.h"
 #include "cli/common/text.h"
-#include "cli/rpc/pages.h"
 #include "client/reply.h"
 
-enum { KITH_ID_TEXT = 2 * 16 + 1, KITH_STATE_TEXT = 16 };
+enum { KITH_STATE_TEXT = 16 };
 
 /* A member as kithd lists it. */
 struct kith_listed {
@@ -35,12 +34,14 @@ struct kith_delivery {
 	bool is_overruled; /* it changes rights, but the member has stored others */
 };
 
-/* Sets *ids to those of the listed members. The caller frees it. */
-enum kith_exit kith_delivery_list(struct kith_cli *c, bool needs_all, struct kith_mid **ids,
-				  size_t *count);
-/* Returns whether the member list comes from a kithd that is not ready. `needs_all` refuses that.
- */
-bool kith_delivery_is_partial(const struct kith_pages *members);
+struct kith_listed_ids {
+	struct kith_mid *all; /* the caller frees it */
+	size_t count;
+	bool is_partial; /* kithd is not ready, so it may lack members */
+};
+
+enum kith_exit kith_delivery_list(struct kith_cli *c, bool includes_left,
+				  struct kith_listed_ids *ids);
 enum kith_exit kith_delivery_refuse_partial(struct kith_cli *c);
 /* NO: kithd does not list the member. REFUSED: it answered with the certificate of another one.
  * The signature is not checked; see kith_chain_verify(). */

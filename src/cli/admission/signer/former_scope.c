@@ -2,7 +2,6 @@
 #include "cli/admission/signer/former_scope.h"
 
 #include "base/glob.h"
-#include "base/text.h"
 #include "cli/admission/file/vouch.h"
 
 static void take_line(struct kith_delegation *newest, const struct kith_vouching_line *line)
@@ -85,16 +84,15 @@ static bool warn_if_wider(struct kith_cli *c, const struct kith_signer *parent,
 	const struct kith_vouching other = find_newest(parent, id).scope;
 	const struct kith_limits limits = kith_limits_of_scope(&other);
 	const kith_limit_set lacking = kith_limits_widened(limits, kith_limits_of_scope(scope));
-	char hex[2 * sizeof(id->b) + 1], text[KITH_LIMITS_TEXT];
+	char text[KITH_LIMITS_TEXT];
 
 	if (other.until == 0 || other.flags != scope->flags || lacking == 0 ||
 	    !kith_globs_cover(scope->name, other.name))
 		return false;
-	kith_hex_write(id->b, sizeof(id->b), hex);
 	fprintf(c->err,
 		"kith: warning: this creates a new key, without the limits of %s: %s\n"
 		"      If you meant that key, retire the new one; see Signing again in kith(1).\n",
-		hex, kith_limits_text(limits, lacking, text));
+		KITH_HEX(id), kith_limits_text(limits, lacking, text));
 	return true;
 }
 

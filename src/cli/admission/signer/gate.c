@@ -31,16 +31,14 @@ enum kith_exit kith_gate_check_retired(struct kith_cli *c, const struct kith_sig
 				       const struct kith_mid *id)
 {
 	const bool is_confirmed = is_ended_in_cluster(s, id);
-	char hex[KITH_ID_TEXT];
 
 	if (!is_confirmed && !is_ended_in_log(s, id))
 		return KITH_EXIT_YES;
-	kith_hex_write(id->b, sizeof(id->b), hex);
 	return kith_cli_fail(
 		c, KITH_EXIT_REFUSED, "retired",
 		"use the file of its heir, which kith authority list names, or create one\n"
 		"under a new name: kith authority vouch NAME, or pool NAME",
-		"authority %s is retired permanently%s", hex,
+		"authority %s is retired permanently%s", KITH_HEX(id),
 		is_confirmed ? ""
 			     : ", according to the signing log\n"
 			       "if that retirement failed, repeat its command to finish it");
@@ -341,7 +339,6 @@ enum kith_exit kith_gate_delegate(struct kith_cli *c, const struct kith_signer *
 static enum kith_exit check_revoker(struct kith_cli *c, const struct kith_signer *s)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(s->known.root, "authorities"));
-	char hex[KITH_ID_TEXT];
 	struct kith_value item;
 	struct kith_mid id;
 
@@ -352,11 +349,10 @@ static enum kith_exit check_revoker(struct kith_cli *c, const struct kith_signer
 			return KITH_EXIT_YES;
 	if (is_ended_in_cluster(s, &s->chain.own))
 		return kith_gate_check_retired(c, s, &s->chain.own);
-	kith_hex_write(s->chain.own.b, sizeof(s->chain.own.b), hex);
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
 			     "use the file of the authority above it; see kith authority list",
 			     "%s: kithd accepts no revocation from authority %s", s->file->path,
-			     hex);
+			     KITH_HEX(&s->chain.own));
 }
 
 enum kith_exit kith_gate_revoke(struct kith_cli *c, const struct kith_signer *s, const char *action,

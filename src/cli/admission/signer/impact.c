@@ -2,7 +2,6 @@
 #include "cli/admission/signer/impact.h"
 
 #include "base/text.h"
-#include "cli/rpc/pages.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -93,43 +92,27 @@ static void examine_unlisted(struct kith_impact *x, const struct kith_signed_ent
 		add_hit(x, &entry->id, cert.name, "not listed");
 }
 
-static void ask_for_all(struct kith_writer *w, const struct kith_args *a)
-{
-	(void)a;
-	kith_write_key_bool(w, "all", true);
-}
-
 enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
 				const struct kith_signed *log, const struct kith_mid *issuer)
 {
-	static const struct kith_listing members = {"kith.members", "members", ask_for_all};
 	bool *is_listed = calloc(log->count + 1, sizeof(*is_listed));
-	struct kith_pages p = {.all = NULL};
-	size_t room = log->count + 1;
-	struct kith_value member;
-	enum kith_exit got = x->signer->known.is_complete ? kith_pages_fetch(c, NULL, &members, &p)
-							  : KITH_EXIT_YES;
+	struct kith_listed_ids ids = {.all = NULL};
+	enum kith_exit got =
+		x->signer->known.is_complete ? kith_delivery_list(c, true, &ids) : KITH_EXIT_YES;
 
-	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++)
-		room += kith_value_count(kith_reply_get(p.all[i].root, members.noun));
-	x->lacks_members = got == KITH_EXIT_YES && kith_delivery_is_partial(&p);
-	x->hits = calloc(room, sizeof(*x->hits));
+	x->lacks_members = ids.is_partial;
+	x->hits = calloc(log->count + ids.count + 1, sizeof(*x->hits));
 	if (x->hits == NULL || is_listed == NULL) {
-		kith_pages_fini(&p);
+		free(ids.all);
 		free(is_listed);
-		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot examine %zu hosts", room);
+		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot examine the hosts");
 	}
-	for (size_t i = 0; got == KITH_EXIT_YES && i < p.count; i++) {
-		struct kith_value_walk walk = kith_pages_walk(&p, i, &members);
-
-		while (got == KITH_EXIT_YES && kith_value_next(&walk, &member))
-			got = examine(c, x, kith_reply_text(&p.all[i], member, "id", ""), log,
-				      is_listed);
-	}
+	for (size_t i = 0; got == KITH_EXIT_YES && i < ids.count; i++)
+		got = examine(c, x, KITH_HEX(&ids.all[i]), log, is_listed);
 	for (size_t i = 0; got == KITH_EXIT_YES && i < log->count; i++)
 		if (!is_listed[i])
 			examine_unlisted(x, &log->all[i], issuer);
-	kith_pages_fini(&p);
+	free(ids.all);
 	free(is_listed);
 	return got;
 }
@@ -137,8 +120,7 @@ enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
 enum kith_exit kith_impact_check(struct kith_cli *c, const struct kith_impact *x, bool may_expel,
 				 const char *hint)
 {
-	char names[NAMES_IN_MESSAGE * (KITH_NAME_MAX + 2) + 1], id[KITH_ID_TEXT],
-		state[4 * KITH_STATE_TEXT];
+	char names[NAMES_IN_MESSAGE * (KITH_NAME_MAX + 2) + 1], state[4 * KITH_STATE_TEXT];
 	struct kith_text t;
 
 	kith_text_init(&t, names, sizeof(names));
@@ -146,11 +128,10 @@ enum kith_exit kith_impact_check(struct kith_cli *c, const struct kith_impact *x
 		const struct kith_hit *hit = &x->hits[i];
 		const struct kith_bytes raw = {(const uint8_t *)hit->state, strlen(hit->state)};
 
-		kith_hex_write(hit->id.b, sizeof(hit->id.b), id);
 		if (!may_expel || !(c->quiet || c->json))
 			fprintf(c->err, "%s %s (%s, %s)%s\n",
-				may_expel ? "expelling" : "would expel", hit->name, id,
-				kith_clean_bytes(raw, state, sizeof(state)),
+				may_expel ? "expelling" : "would expel", hit->name,
+				KITH_HEX(&hit->id), kith_clean_bytes(raw, state, sizeof(state)),
 				hit->is_pending ? ", if it has not stored its new certificate"
 						: "");
 		if (i < NAMES_IN_MESSAGE) {
@@ -170,14 +151,11 @@ enum kith_exit kith_impact_check(struct kith_cli *c, const struct kith_impact *x
 
 void kith_impact_write(const struct kith_impact *x, struct kith_answer *an)
 {
-	char id[KITH_ID_TEXT];
-
 	kith_write_key_array(&an->w, "expelled");
 	for (size_t i = 0; i < x->count; i++) {
-		kith_hex_write(x->hits[i].id.b, sizeof(x->hits[i].id.b), id);
 		kith_write_map(&an->w);
 		kith_write_key_text(&an->w, "name", x->hits[i].name);
-		kith_write_key_text(&an->w, "id", id);
+		kith_write_key_text(&an->w, "id", KITH_HEX(&x->hits[i].id));
 		kith_write_end(&an->w);
 	}
 	kith_write_end(&an->w);

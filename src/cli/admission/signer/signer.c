@@ -2,7 +2,6 @@
 #include "cli/admission/signer/signer.h"
 
 #include "base/bytes.h"
-#include "base/text.h"
 #include "cli/admission/file/vouch.h"
 #include "cli/admission/log/issued.h"
 
@@ -13,11 +12,8 @@ const struct kith_admit kith_signer_no_host = {.name = NULL};
 
 static enum kith_exit ask(struct kith_cli *c, const struct kith_mid *by, struct kith_reply *r)
 {
-	char hex[KITH_ID_TEXT];
-
-	kith_hex_write(by->b, sizeof(by->b), hex);
 	kith_reply_fini(r);
-	return kith_ask_plain(c, "kith.authorities", "by", hex, r);
+	return kith_ask_plain(c, "kith.authorities", "by", KITH_HEX(by), r);
 }
 
 static enum kith_exit add_revocations(struct kith_cli *c, struct kith_signer *s,
@@ -166,7 +162,6 @@ enum kith_exit kith_signer_check_name(struct kith_cli *c, const struct kith_sign
 				      const char *name, const struct kith_listed *m)
 {
 	const bool has_name = strcasecmp(m->cert.name, name) == 0;
-	char id[KITH_ID_TEXT];
 
 	if (strcasecmp(m->id, name) == 0 ||
 	    (has_name && !kith_chain_is_of_ticket(&s->chain, &m->cert)))
@@ -177,12 +172,11 @@ enum kith_exit kith_signer_check_name(struct kith_cli *c, const struct kith_sign
 		if (e->signed_as != KITH_SIGNED_HOST || strcasecmp(e->cert.name, name) != 0 ||
 		    kith_same_id(&e->id, &m->mid))
 			continue;
-		kith_hex_write(e->id.b, sizeof(e->id.b), id);
 		return kith_cli_fail(
 			c, KITH_EXIT_NO, "not_found", "give the full id of the host that you mean",
-			"the signing log has the name %s for %s, but it also %s %s (%s)", name, id,
-			has_name ? "names a ticket's host," : "begins the id of", m->cert.name,
-			m->id);
+			"the signing log has the name %s for %s, but it also %s %s (%s)", name,
+			KITH_HEX(&e->id), has_name ? "names a ticket's host," : "begins the id of",
+			m->cert.name, m->id);
 	}
 	return KITH_EXIT_YES;
 }

@@ -242,16 +242,15 @@ static enum kith_exit install_certificate(struct admission *x)
 
 static enum kith_exit check_issuer(struct admission *x, const struct kith_certificate *cert)
 {
-	char hex[KITH_ID_TEXT];
 	struct kith_mid id;
 
 	memcpy(id.b, cert->issuer, sizeof(id.b));
-	kith_hex_write(id.b, sizeof(id.b), hex);
 	if (kith_reply_bool(kith_vouch_find(&x->signer->known, &id), "retired", false))
 		return kith_cli_fail(
 			x->c, KITH_EXIT_REFUSED, "retired",
 			"repeat this command with --reissue and a current authority file",
-			"no peer accepts %s, because its signer %s is retired", x->m->name, hex);
+			"no peer accepts %s, because its signer %s is retired", x->m->name,
+			KITH_HEX(&id));
 	return KITH_EXIT_YES;
 }
 
