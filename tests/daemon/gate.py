@@ -5,10 +5,11 @@
 A real kithd is the oracle: a result is good if a host joins that kithd with it. Each command runs with
 and without its signing log, and with and without the kithd.
 
-GATE_SEEDS="7 8 9" runs other histories.
+Three seeds in a row share one shuffled deck of all steps. GATE_SEEDS="3 4 5" runs other histories.
 """
 
 import base64
+import contextlib
 import itertools
 import json
 import os
@@ -20,7 +21,8 @@ from pathlib import Path
 
 from shifted import Clock, Host, check, found, run, until
 
-SEEDS = [int(seed) for seed in os.environ.get("GATE_SEEDS", "1 2 3").split()]
+SEEDS = [int(seed) for seed in os.environ.get("GATE_SEEDS", "0 1 2").split()]
+DEPTH_MAX = 4
 OFFLINE = ("-s", "none.sock")
 NARROWINGS = [("--name", "in-*"), ("--zone", "z"), ("--service", "app"), ("--no-events",),
               ("--certificate-days", "20"), ()]  # the last one takes --vouches away
@@ -32,7 +34,8 @@ CLAIMS = {
     "current": "a current file is never refused within its scope",
     "log": "without a kithd, a command refuses just what its log has ended",
     "silent": "a refused command gives no key away, and logs nothing",
-    "secret": "a revoked host gets no key over ssh",
+    "revoker": "only an authority in force reports a revocation",
+    "secret": "a revoked host gets no key from any authority",
 }
 faults, counts = defaultdict(list), Counter()
 
@@ -42,6 +45,10 @@ def write_secret(path, text):
     Path(path).write_text(text)
 
 
+class Declined(Exception):
+    """A step finds no key, exceeds a narrowed scope, or would pass an unsent scope to an heir."""
+
+
 class Signer:
     def __init__(self, path, key_id, parent=None):
         self.path, self.id, self.parent = path, key_id, parent
@@ -49,14 +56,18 @@ class Signer:
         self.is_pool = kind == "pool"
         self.log = Path((path if self.is_pool else self.name) + ".issued")
         self.flag = ("-a", path)
-        self.copies, self.ended_in_log = [], set()
+        self.copies, self.ended_in_log = [Path(path).read_text()], set()
         self.vouches, self.is_ended, self.is_frozen = True, False, False
 
     def above(self):
         return [self.parent, *self.parent.above()] if self.parent else []
 
+    def depth(self):
+        return self.parent.depth() + 1 if self.parent else self.copies[0].count("vouching =")
+
     def is_in_force(self):
-        return not self.is_ended and all(s.vouches and not s.is_ended for s in self.above())
+        return (not self.is_ended and self.depth() <= DEPTH_MAX and
+                all(s.vouches and not s.is_ended for s in self.above()))
 
 
 class History:
@@ -77,12 +88,15 @@ class History:
         listed = self.ask("authority", "list")["authorities"]
         self.signers = []
         self.add(Signer("root.authority", next(a["id"] for a in listed if a["key"] in root)))
-        self.remember()
 
     def do(self, *words):
         self.told.append(" ".join(words))
         self.clock.set(self.clock.days + 2 / 86400)  # a delegation's date has whole seconds
-        return json.loads(self.kith("--json", *words).stdout or "{}")
+        answer = self.ask(*words)
+        if not answer["ok"] and answer["error"]["code"] in ("outside_scope", "unverified"):
+            raise Declined
+        assert answer["ok"], "\n".join([*self.told, str(answer)])
+        return answer
 
     def remember(self):
         for s in self.signers:
@@ -95,105 +109,101 @@ class History:
         s.host_key = self.kith("init", "--identity", "--state", s.host).stdout.strip()
         s.host_file = self.kith("admit", s.host, "--key", s.host_key, *LEAST, *s.flag, *OFFLINE).stdout
         s.host_id = s.log.read_text().splitlines()[-1].split("\t")[4]
-        s.host_revoker = None
+        s.is_host_revoked = False
         self.signers.append(s)
         return s
 
     def pick(self, condition):
         fitting = [s for s in self.signers if s.is_in_force() and not s.is_frozen and condition(s)]
-        return self.random.choice(fitting) if fitting else None
+        if not fitting:
+            raise Declined
+        return self.random.choice(fitting)
 
     def create(self, kind, *words, parent=None):
-        parent = parent or self.pick(lambda s: s.vouches and not s.is_pool and
-                                     s.copies[-1].count("vouching =") < 3)
-        if parent:
-            made = self.do("authority", kind, f"k{next(self.numbers)}", *words, *parent.flag)
-            return self.add(Signer(made["authority_file"], made["id"], parent))
+        parent = parent or self.pick(lambda s: s.vouches and not s.is_pool and s.depth() < 2)
+        made = self.do("authority", kind, f"k{next(self.numbers)}", *words, *parent.flag)
+        return self.add(Signer(made["authority_file"], made["id"], parent))
 
     def sign_again(self, s, *words):
-        grant = ["--vouches"] if s.vouches and not s.is_pool else []
+        grant = ["--vouches"] if words and s.vouches and not s.is_pool else []
         self.do("authority", "pool" if s.is_pool else "vouch", s.name, *words, *grant, "--expel",
                 *s.parent.flag)
-
-    def can_change(self, s):
-        return s.parent and not any(len(a.copies) > 1 for a in s.parent.above())
+        s.vouches &= bool(words)
 
     # --- the steps ---
 
-    def delegation(self):
-        self.create("vouch", "--vouches", *LEAST[:self.random.choice((0, 0, 2))])
+    def delegation(self, *words, parent=None):
+        return self.create("vouch", "--vouches", *words, parent=parent)
 
-    def pool(self):
-        self.create("pool")
-
-    def unused_delegation(self):
-        if s := self.create("vouch", "--vouches", *OFFLINE):
-            s.is_frozen = True
-            if self.random.random() < 0.5:
-                self.do("authority", "retire", s.id, "--expel", *s.parent.flag)
-                s.is_ended = True
+    def unused_delegation(self, is_retired):
+        s = self.delegation(*OFFLINE)
+        s.is_frozen = True
+        if is_retired:
+            self.retirement(s, s.parent)
 
     def short_delegation(self):
-        if s := self.create("vouch", "--vouches", "--days", "1"):
-            s.is_ended = True
+        self.delegation("--days", "1").is_ended = True
 
-    def narrowing(self):
-        if s := self.pick(self.can_change):
-            words = self.random.choice(NARROWINGS[:-1] if s.is_pool else NARROWINGS)
-            s.vouches &= bool(words)
-            self.sign_again(s, *words)
+    def narrowing(self, *words):
+        self.sign_again(self.delegation(), *words)
+
+    def further_narrowing(self):
+        self.sign_again(self.pick(lambda s: s.parent), *self.random.choice(NARROWINGS[:-1]))
 
     def unsent_widening(self):
-        if s := self.create("vouch", "--vouches", *LEAST):
-            self.sign_again(s, "--reset-scope", *OFFLINE)
-            s.is_frozen = True
+        s = self.delegation(*LEAST)
+        self.sign_again(s, "--reset-scope", *OFFLINE)
+        s.is_frozen = True
 
-    def succession(self):
-        if old := self.pick(lambda s: not s.parent and s.copies[-1].count("vouching =") < 3):
-            limit = self.random.choice((("--certificate-days", "30"), ("--days", "5"), ()))
-            heir = self.create("vouch", "--vouches", "--external", *limit, parent=old)
-            self.do("authority", "retire", "--heir", heir.path, "--expel", *old.flag)
-            old.ended_in_log.add(old.id)
-            old.is_ended, heir.parent = True, None
-            for s in self.signers:
-                if s.parent is old and not s.is_frozen:
-                    s.parent = heir
+    def succession(self, *limit):
+        old = self.pick(lambda s: not s.parent)
+        heir = self.delegation("--external", *limit, parent=old)
+        self.do("authority", "retire", "--heir", heir.path, "--expel", *old.flag)
+        listed = {a["id"] for a in self.ask("authority", "list")["authorities"]}
+        old.ended_in_log.add(old.id)
+        old.is_ended, heir.parent = True, None
+        for s in self.signers:
+            if s.parent is old and s.id in listed:
+                s.parent = heir
 
-    def retirement(self):
-        if s := self.pick(lambda s: s.parent):
-            by = s.parent if s.is_pool else self.random.choice((s, s.parent))
-            self.do(*(("revoke", "--ticket") if s.is_pool else ("authority", "retire")), s.id, "--expel",
-                    *by.flag)
-            by.ended_in_log.add(s.id)
-            s.is_ended = True
+    def succession_above_long_chain(self):
+        s = self.delegation()
+        while s.depth() < DEPTH_MAX - 1:
+            s = self.delegation(parent=s)
+        self.succession("--certificate-days", "30")
 
-    def revocation(self):
+    def retirement(self, s=None, by=None):
+        s = s or self.pick(lambda s: s.parent)
+        by = by or (s.parent if s.is_pool else self.random.choice((s, s.parent)))
+        verb = ("revoke", "--ticket") if s.is_pool else ("authority", "retire")
+        self.do(*verb, s.id, "--expel", *by.flag)
+        by.ended_in_log.add(s.id)
+        s.is_ended = True
+
+    def revocation(self, is_own):
         """Any authority can sign a revocation, but it counts only below that authority."""
-        s = self.pick(lambda s: True)
-        by = s and self.pick(lambda by: not by.is_pool and (by is s or self.random.random() < 0.5))
-        if by:
-            self.told.append(f"revoke {s.host} with {by.path}")
-            answer = self.ask("revoke", s.host_id, *by.flag)
-            assert answer["ok"] or answer["error"]["code"] == "unconfirmed", answer
-            by.ended_in_log.add(s.host_id)
-            s.host_revoker = by if by in (s, *s.above()) else s.host_revoker
+        s = self.delegation() if is_own else self.pick(lambda s: True)
+        by = s if is_own else self.pick(lambda by: not by.is_pool)
+        self.told.append(f"revoke {s.host} with {by.path}")
+        answer = self.ask("revoke", s.host_id, *by.flag)
+        assert answer["ok"] or answer["error"]["code"] == "unconfirmed", answer
+        by.ended_in_log.add(s.host_id)
+        s.is_host_revoked |= by in (s, *s.above())
 
     def key_change(self):
         self.do("key", "rotate", "--grace", "0", "-a", "prod.authority")
         for s in self.signers:
             self.kith("key", "copy", "prod.authority", *s.flag)
 
-    def play(self):
-        steps = [self.delegation, self.pool, self.unused_delegation, self.short_delegation, self.narrowing,
-                 self.narrowing, self.narrowing, self.unsent_widening, self.succession, self.succession,
-                 self.retirement, self.revocation, self.revocation, self.revocation, self.key_change]
-        for step in [self.delegation, *self.random.sample(steps, 9)]:
-            try:
-                step()
-            except AssertionError as error:
-                # A step may exceed what an earlier one has left of a scope or of the chain's depth.
-                if not re.search("outside_scope|too_deep|unverified", str(error)):
-                    raise AssertionError("\n".join(self.told)) from error
+    def play(self, seed):
+        deck = [*((self.narrowing, *words) for words in NARROWINGS), (self.further_narrowing,),
+                (self.create, "pool"), (self.unused_delegation, False), (self.unused_delegation, True),
+                (self.short_delegation,), (self.unsent_widening,), (self.succession, "--days", "5"),
+                (self.succession_above_long_chain,), (self.retirement,), (self.revocation, True),
+                (self.revocation, False), (self.key_change,)]
+        for step, *arguments in random.Random(seed // 3).sample(deck, len(deck))[seed % 3::3]:
+            with contextlib.suppress(Declined):
+                step(*arguments)
             self.remember()
         self.oracle.stop()
         self.clock.set(2)
@@ -253,8 +263,8 @@ class Offer:
     def renew(self):
         return self.run("renew", self.s.host, "--file")
 
-    def admit_over_ssh(self, host=None, **described):
-        host = host or self.s.host
+    def admit_over_ssh(self, **described):
+        host = self.s.host
         seed = re.search(r"= (\S{48})\n", Path(host, "identity").read_text())[1]
         self.h.oracle.mock_ssh(describe={"seed": list(base64.b64decode(seed)[:32]), **described})
         self.run("admit", host, "--ssh", "host", "--reissue", *LEAST)
@@ -284,6 +294,9 @@ class Offer:
             return self.h.kith("admit", "in-below", "--zone", "z", "--days", "1", "--no-services",
                                "--no-events", "-a", bare, *OFFLINE).stdout + path
 
+    def revoke(self):
+        return "revoked" if json.loads(self.run("--json", "revoke", self.s.host_id))["ok"] else None
+
     def sign(self, verb, has_log, has_kithd, **arguments):
         log = Path("copy.issued")
         write_secret("copy.authority", self.text)
@@ -306,7 +319,7 @@ class Offer:
         state = s.host if verb in (self.admit_again, self.renew, self.admit_over_ssh) else None
         needs_log = verb == self.renew
         is_logged_end = s.id in s.ended_in_log or (state and s.host_id in s.ended_in_log)
-        informed = self.sign(verb, needs_log or h.random.random() < 0.5, True)
+        informed = self.sign(verb, needs_log or (h.random.random() < 0.5 and not is_logged_end), True)
         context = self.context
         if verb == self.admit_least and self.text == s.copies[-1] and s.is_in_force():
             self.expect("current", informed is not None)
@@ -322,33 +335,41 @@ class Offer:
     def try_all(self):
         of_host = self.h.random.choice((self.admit_again, self.renew, self.admit_over_ssh))
         self.h.rewind()
+        if self.s.is_host_revoked:
+            of_host = self.admit_again
         for verb in (of_host, self.admit_least, self.admit_most, self.ticket, self.ticket_for_others,
                      self.delegate, self.renewer):
             self.try_verb(verb)
 
 
 def revoked_hosts(h):
-    """The oracle's authority could sign for any host, and its log has no revocation."""
-    offer = Offer(h, Signer("prod.authority", None), Path("prod.authority").read_text())
+    """The authorities above the revoker, and another root, could sign for the host again."""
     h.rewind()
     for s in h.signers:
-        if s.host_revoker and s.host_revoker.is_in_force():
-            certificate = base64.b64decode(re.search(r"certificate = (.*\n(\s.*\n)*)", s.host_file)[1])
-            sent = offer.sign(offer.admit_over_ssh, False, True, host=s.host, cluster="prod",
-                              certificate=list(certificate))
+        if not s.is_host_revoked or not s.is_in_force():
+            continue
+        certificate = base64.b64decode(re.search(r"certificate = (.*\n(\s.*\n)*)", s.host_file)[1])
+        for by in ([s, *s.above()][-1].path, "prod.authority"):
+            offer = Offer(h, s, Path(by).read_text())
+            sent = offer.sign(offer.admit_over_ssh, False, True, certificate=list(certificate))
             offer.expect("secret", sent is None)
+        offer.expect("secret", offer.sign(offer.admit_again, False, True) is None)
 
 
 def history_of(seed):
     def history():
         h = History(seed)
-        h.play()
+        h.play(seed)
         key = KEY_LINE.search(Path("prod.authority").read_text())[0]
         for s in h.signers:
             # A dropped key would hide every other defect of a copy.
             for text in dict.fromkeys([*s.copies, *(KEY_LINE.sub(key, text) for text in s.copies)]):
                 Offer(h, s, text).try_all()
         revoked_hosts(h)
+        for s in h.signers:
+            offer = Offer(h, s, s.copies[0])
+            if offer.sign(offer.revoke, True, True):
+                offer.expect("revoker", s.is_in_force())
     return history
 
 

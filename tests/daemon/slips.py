@@ -33,7 +33,8 @@ def flags():
 
 def helps():
     a = found(Clock("all"), "a")
-    for name, subcommands in (("authority", "vouch pool renewer retire seeds list"), ("config", "check show"),
+    for name, subcommands in (("authority", "vouch pool renewer retire seeds list"),
+                              ("config", "check show"),
                               ("key", "rotate new list add drop copy passphrase")):
         texts = "".join(a.kith("help", name, sub).stdout for sub in subcommands.split())
         listed = set(re.findall(r"^  .{4}--(\S+)", texts, re.M))

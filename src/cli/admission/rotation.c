@@ -138,7 +138,7 @@ static enum kith_exit check_revocations(struct rotation *r)
 				: e->cert.not_after;
 
 		if (e->kind == KITH_SIGNED_ENDED && until_s > (uint64_t)time(NULL) &&
-		    !kith_signer_is_revoked(&r->view, &e->id, NULL))
+		    !kith_signer_is_revoked(&r->view, &e->id, &r->view.chain.own))
 			return kith_cli_fail(
 				r->c, KITH_EXIT_REFUSED, "revocation_missing",
 				"first repeat that revocation or retirement",

@@ -112,7 +112,8 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 				 const struct kith_authority_file *authority, struct kith_admit *m)
 {
 	uint8_t seed[KITH_KEY_LEN] = {0};
-	struct kith_signer signer = {.file = authority, .only = m};
+	struct kith_signer signer = {.file = authority, .only = m,
+				     .needs_all_revocations = kith_args_has(a, "key")};
 	struct kith_idfile file;
 	enum kith_exit got = find_identity(c, a, m, seed);
 

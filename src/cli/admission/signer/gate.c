@@ -44,41 +44,21 @@ enum kith_exit kith_gate_check_retired(struct kith_cli *c, const struct kith_sig
 			       "if that retirement failed, repeat its command to finish it");
 }
 
-/* The file's parents count too, because kithd may not know the key itself. */
-static enum kith_exit check_signer(struct kith_cli *c, const struct kith_signer *s)
-{
-	if (kith_gate_check_retired(c, s, &s->current.own) != KITH_EXIT_YES)
-		return KITH_EXIT_REFUSED;
-	if (s->file->vouching_count == 0 || kith_chain_is_above(&s->current, NULL, &s->current.own))
-		return KITH_EXIT_YES;
-	return kith_cli_fail(
-		c, KITH_EXIT_REFUSED, "retired",
-		"get a new file from an authority that kith authority list shows",
-		"%s has no valid delegation: a parent is retired, or may no longer delegate",
-		s->file->path);
-}
-
-/* A revocation that has expelled the host counts even if this signer could overrule it. For a
- * certificate from outside the chain, the view cannot tell which authorities are above it. */
-static bool is_expelled(const struct kith_signer *s, const struct kith_mid *id,
-			const struct kith_certificate *present)
-{
-	struct kith_mid issuer;
-
-	memcpy(issuer.b, present->issuer, sizeof(issuer.b));
-	return kith_signer_is_revoked(
-		s, id, kith_chain_is_above(&s->current, NULL, &issuer) ? &issuer : NULL);
-}
-
+/* A revocation that has expelled the host counts even if this signer could overrule it. */
 enum kith_exit kith_gate_check_host(struct kith_cli *c, const struct kith_signer *s,
 				    const struct kith_admit *m,
 				    const struct kith_certificate *present)
 {
-	struct kith_mid id;
+	struct kith_mid id, issuer = s->current.own;
+	bool is_revoked;
 
 	kith_mid_make(&id, m->identity);
-	if (!is_ended_in_log(s, &id) && !kith_signer_is_revoked(s, &id, &s->current.own) &&
-	    (present == NULL || !is_expelled(s, &id, present)))
+	is_revoked = is_ended_in_log(s, &id) || kith_signer_is_revoked(s, &id, &issuer);
+	if (present != NULL) {
+		memcpy(issuer.b, present->issuer, sizeof(issuer.b));
+		is_revoked |= kith_signer_is_revoked(s, &id, &issuer);
+	}
+	if (!is_revoked)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "revoked",
 			     "check the host; to admit it as a new member, stop its kithd and "
@@ -89,12 +69,14 @@ enum kith_exit kith_gate_check_host(struct kith_cli *c, const struct kith_signer
 static enum kith_exit refuse_scope(struct kith_cli *c, const struct kith_signer *s,
 				   const char *what)
 {
-	return kith_cli_fail(
-		c, KITH_EXIT_REFUSED, "outside_scope",
-		"get the current file from its parent authority, or stay within the "
-		"scope that kith authority list shows",
-		"the scope of %s or of a parent was narrowed, so the cluster would refuse %s",
-		s->file->path, what);
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "outside_scope",
+			     "get the current file from its parent authority, or stay within the "
+			     "scope that kith authority list shows",
+			     "%s has %s, so the cluster would refuse %s", s->file->path,
+			     kith_chain_is_above(&s->current, NULL, &s->current.own)
+				     ? "a scope or a parent that was narrowed"
+				     : "a parent that may no longer delegate",
+			     what);
 }
 
 enum kith_exit kith_gate_check_scope(struct kith_cli *c, const struct kith_signer *s,
@@ -200,7 +182,7 @@ enum kith_exit kith_gate_certify(struct kith_cli *c, const struct kith_signer *s
 	enum kith_exit got = kith_admit_fill(c, m, &cert);
 
 	if (got == KITH_EXIT_YES)
-		got = check_signer(c, s);
+		got = kith_gate_check_retired(c, s, &s->current.own);
 	if (got == KITH_EXIT_YES)
 		got = kith_gate_check_host(c, s, m, NULL);
 	if (got == KITH_EXIT_YES)
@@ -317,7 +299,7 @@ enum kith_exit kith_gate_delegate(struct kith_cli *c, const struct kith_signer *
 	const bool gives_keys = !g->is_inherited && g->scope->flags != 0; /* a renewer gets none */
 	struct kith_vouching fitted = *g->scope;
 	const bool fits = g->is_inherited || kith_current_scope_fit(s, true, &fitted);
-	enum kith_exit got = check_signer(c, s);
+	enum kith_exit got = kith_gate_check_retired(c, s, &s->current.own);
 
 	if (got == KITH_EXIT_YES && (!fits || s->file->vouching_count == KITH_VOUCHINGS_MAX))
 		got = refuse_delegation(c, s, fitted);

@@ -150,11 +150,14 @@ int kith_signer_key_place(const struct kith_signer *s, const uint8_t key[KITH_KE
 bool kith_signer_is_revoked(const struct kith_signer *s, const struct kith_mid *target,
 			    const struct kith_mid *issuer)
 {
-	for (size_t i = 0; i < s->revocation_count; i++)
+	for (size_t i = 0; i < s->revocation_count; i++) {
+		const struct kith_mid *by = &s->revocations[i].by;
+
 		if (kith_same_id(&s->revocations[i].target, target) &&
-		    (issuer == NULL ||
-		     kith_chain_is_above(&s->current, &s->revocations[i].by, issuer)))
+		    (kith_chain_is_above(&s->current, by, issuer) ||
+		     !kith_chain_is_above(&s->current, NULL, by)))
 			return true;
+	}
 	return false;
 }
 
