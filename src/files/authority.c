@@ -60,6 +60,9 @@ enum kith_file_result kith_authority_parse(const char *path, const char *text, s
 	enum kith_file_result result =
 		kith_fields_parse(path, text, len, fields, sizeof fields / sizeof *fields, &p, r);
 
+	kith_former_keys_parse(&p.f.former, text, len);
+	if (p.f.cluster_key_count > 0)
+		kith_former_keys_add(&p.f.former, p.f.cluster_keys[0]);
 	p.f.is_sealed = p.sealed_count > 0;
 	if (check_seed(path, &p, r) != KITH_FILE_OK)
 		result = KITH_FILE_BAD;
@@ -105,6 +108,8 @@ size_t kith_authority_print(const struct kith_authority_file *f, char text[KITH_
 	}
 	for (uint8_t i = 0; i < f->cluster_key_count; i++)
 		kith_field_print_key(&t, "cluster-key", f->cluster_keys[i]);
+	if (f->cluster_key_count > 0)
+		kith_former_keys_print(&t, &f->former, f->cluster_keys[0]);
 	for (uint8_t i = 0; i < f->seed_count; i++)
 		kith_field_print(&t, "seed", f->seeds[i]);
 	for (uint8_t i = 0; i < f->anchor_count; i++)

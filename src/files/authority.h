@@ -34,6 +34,8 @@ struct kith_authority_file {
 	bool is_sealed; /* so the seed is not written */
 	uint8_t cluster_keys[KITH_CLUSTER_KEYS_MAX][KITH_KEY_LEN];
 	uint8_t cluster_key_count;
+	/* Reading adds the sending key, so every writer that replaces this key records it as former. */
+	struct kith_former_keys former;
 	char seeds[KITH_SEEDS_MAX][KITH_SEED_TEXT_MAX + 1];
 	uint8_t seed_count;
 	uint8_t anchors[KITH_AUTHORITIES_MAX][KITH_KEY_LEN]; /* none: it is one */

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/credentials.h"
 
-#include "base/crc.h"
-#include "base/cur.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -107,14 +104,6 @@ enum kith_file_result kith_credentials_note(const struct kith_credentials *c, st
 	return KITH_FILE_OK;
 }
 
-bool kith_key_is_former(const struct kith_former_keys *former, const uint8_t key[KITH_KEY_LEN])
-{
-	for (size_t i = 0; i < former->count; i++)
-		if (kith_get_u32(former->crcs[i]) == kith_crc32(key, KITH_KEY_LEN))
-			return true;
-	return false;
-}
-
 static enum kith_file_result write_former(const struct kith_state *s,
 					  const struct kith_former_keys *former,
 					  struct kith_report *r)
@@ -136,11 +125,8 @@ enum kith_file_result kith_credentials_store(const struct kith_credentials *c,
 		const uint8_t *key = c->file.cluster_keys[i];
 		const int place = kith_idfile_key_place(f, key);
 
-		if (place == 0 || (place > 0 && i > 0) || kith_key_is_former(&former, key))
-			continue;
-		memmove(former.crcs + 1, former.crcs, sizeof former.crcs - sizeof *former.crcs);
-		kith_put_u32(former.crcs[0], kith_crc32(key, KITH_KEY_LEN));
-		former.count += former.count < KITH_FORMER_KEYS_MAX;
+		if (place < 0 || (place > 0 && i == 0))
+			kith_former_keys_add(&former, key);
 	}
 	if (memcmp(former.crcs, c->former.crcs, sizeof former.crcs) != 0)
 		result = write_former(c->state, &former, r);

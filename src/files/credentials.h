@@ -11,20 +11,14 @@
 
 #include "files/state.h"
 
-enum { KITH_FORMER_KEYS_MAX = 64, KITH_CREDENTIALS_WAIT_MS = 5000 };
-
-/* The file old-keys: the big-endian CRC-32 of each cluster key that the host has dropped or no
- * longer sends with, the latest first. */
-struct kith_former_keys {
-	uint8_t crcs[KITH_FORMER_KEYS_MAX][4];
-	size_t count;
-};
+enum { KITH_CREDENTIALS_WAIT_MS = 5000 };
 
 struct kith_credentials {
 	const struct kith_state *state; /* borrowed; NULL while closed */
 	int lock_fd;
 	char path[KITH_PATH_MAX];
 	struct kith_idfile file; /* as it was read, like `former` */
+	/* The file old-keys: each key that the host has dropped or no longer sends with. */
 	struct kith_former_keys former;
 	/* The lock file's content, with which a repeated command finishes an interrupted one. */
 	struct {
@@ -65,6 +59,5 @@ enum kith_file_result kith_credentials_set_aside(const struct kith_credentials *
 /* Removes the files of one owner. */
 enum kith_file_result kith_credentials_reset(const struct kith_credentials *c,
 					     enum kith_file_owner owner, struct kith_report *r);
-bool kith_key_is_former(const struct kith_former_keys *former, const uint8_t key[KITH_KEY_LEN]);
 
 #endif

@@ -98,6 +98,7 @@ static enum kith_file_result parse(const char *file, const char *text, size_t le
 	result = kith_fields_parse(file, text, len, fields,
 				   sizeof fields / sizeof *fields - is_renewal, p, r);
 	p->f.keys_issued_s = read_keys_issued_s(text, len);
+	kith_former_keys_parse(&p->f.former, text, len);
 	p->f.has_identity = p->identity_count > 0;
 	p->f.has_ticket = p->ticket_count > 0;
 	if (p->certificate[0] != '\0' && decode_certificate(file, p, r) != KITH_FILE_OK)
@@ -178,6 +179,8 @@ size_t kith_idfile_print(const struct kith_idfile *f, char *out)
 	kith_vouching_print(&t, f->vouchings, f->vouching_count);
 	for (uint8_t i = 0; i < f->cluster_key_count; i++)
 		kith_field_print_key(&t, "cluster-key", f->cluster_keys[i]);
+	if (f->cluster_key_count > 0)
+		kith_former_keys_print(&t, &f->former, f->cluster_keys[0]);
 	for (uint8_t i = 0; i < f->seed_count; i++)
 		kith_field_print(&t, "seed", f->seeds[i]);
 	if (f->has_ticket) {

@@ -24,6 +24,7 @@
 #define KITH_FILES_IDFILE_H
 
 #include "files/disk.h"
+#include "files/former_keys.h"
 #include "files/seed.h"
 #include "files/vouching.h"
 #include <stdbool.h>
@@ -50,6 +51,7 @@ struct kith_idfile {
 	/* The date of the ticket that last gave keys and seeds, or 0. It is stored as a comment, because
 	 * earlier releases refuse an unknown key. */
 	uint32_t keys_issued_s;
+	struct kith_former_keys former; /* the keys that the signers of its tickets had replaced */
 };
 
 /* Reads `text`; `file` names it in the report ("-" for standard input). All mistakes are reported,

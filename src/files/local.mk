@@ -14,6 +14,8 @@ libkith_files_la_SOURCES = \
 	%D%/epoch.h \
 	%D%/fields.c \
 	%D%/fields.h \
+	%D%/former_keys.c \
+	%D%/former_keys.h \
 	%D%/idfile.c \
 	%D%/idfile.h \
 	%D%/ini.c \

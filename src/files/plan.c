@@ -110,14 +110,31 @@ static enum kith_plan_verdict judge(const struct kith_plan_input *in, bool is_fo
 					    : judge_identity_file(in, is_foreign);
 }
 
-/* A new sending key replaces the list. No former key returns or sends again, and one that the
- * file lacks is dropped. */
+/* Returns whether the offered file sends with an older key than the host. The date of a ticket does
+ * not show that, because an outdated file can sign at any time. */
+static bool has_outdated_keys(const struct kith_plan *p, const struct kith_plan_input *in)
+{
+	const struct kith_idfile *old = in->installed.file, *new = in->offered.file;
+	const uint8_t *own = old->cluster_keys[0], *offered = new->cluster_keys[0];
+
+	if (kith_key_is_former(in->former, offered) && !is_same_key(own, offered))
+		return true;
+	if (kith_key_is_former(&new->former, own))
+		return false;
+	/* A pool file of an earlier release lists no former keys, so its date must serve. */
+	return kith_key_is_former(&old->former, offered) ||
+	       (p->verdict == KITH_PLAN_POOLED &&
+		in->offered.pool_issued_ms < in->installed.pool_issued_ms);
+}
+
+/* A new sending key replaces the list. No key that the host gave up returns, and such a key is
+ * dropped if the file lacks it. */
 static void merge_keys(struct kith_idfile *f, const struct kith_plan_input *in)
 {
 	const struct kith_idfile *old = in->installed.file, *new = in->offered.file;
 
-	if (kith_idfile_key_place(old, new->cluster_keys[0]) != 0 &&
-	    !kith_key_is_former(in->former, new->cluster_keys[0]))
+	kith_former_keys_merge(&f->former, &new->former);
+	if (!is_same_key(old->cluster_keys[0], new->cluster_keys[0]))
 		f->cluster_key_count = 0;
 	for (int i = f->cluster_key_count - 1; i > 0; i--)
 		if (kith_key_is_former(in->former, f->cluster_keys[i]) &&
@@ -150,9 +167,8 @@ static void merge(struct kith_plan *p, const struct kith_plan_input *in, uint32_
 
 	memcpy(p->file.cluster_keys, old->cluster_keys, sizeof old->cluster_keys);
 	p->file.cluster_key_count = old->cluster_key_count;
-	/* An outdated copy of the pool's file may have a key that ended before this host joined. */
-	if (is_news && (p->verdict != KITH_PLAN_POOLED ||
-			in->offered.pool_issued_ms >= in->installed.pool_issued_ms))
+	p->file.former = old->former;
+	if (is_news && !has_outdated_keys(p, in))
 		merge_keys(&p->file, in);
 	memcpy(p->file.seeds, (takes_seeds ? new : old)->seeds, sizeof old->seeds);
 	p->file.seed_count = (takes_seeds ? new : old)->seed_count;

@@ -47,6 +47,7 @@ static void write_then_read(void **state)
 	assert_int_equal(kith_authority_write(tmpdir_file(&dir, "prod.authority"), KITH_FILE_NEW, &f,
 					      &report), KITH_FILE_OK);
 	assert_int_equal(kith_authority_read(dir.file, &back, &report), KITH_FILE_OK);
+	kith_former_keys_add(&f.former, f.cluster_keys[0]); /* as reading does */
 	assert_memory_equal(&f, &back, sizeof f);
 	assert_memory_equal(tmpdir_read(&dir, "prod.authority"),
 			    "# SECRET: anyone who has this file can admit members to prod.", 61);

@@ -103,6 +103,8 @@ static void the_largest_file(void **state)
 	memset(f.name, 'n', KITH_NAME_MAX);
 	f.authority_count = KITH_AUTHORITIES_MAX;
 	f.cluster_key_count = KITH_CLUSTER_KEYS_MAX;
+	for (uint8_t key[KITH_KEY_LEN] = {1}; key[0] < 2 * KITH_FORMER_KEYS_MAX; key[0]++)
+		kith_former_keys_add(&f.former, key);
 	f.seed_count = KITH_SEEDS_MAX;
 	f.vouching_count = KITH_VOUCHINGS_MAX;
 	for (int i = 0; i < KITH_VOUCHINGS_MAX; i++) {

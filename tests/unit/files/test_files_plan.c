@@ -145,6 +145,75 @@ static void every_input_keeps_the_rules(void **state)
 	assert_int_equal(verdicts, (1U << KITH_PLAN_BAD_NAME) - 1);
 }
 
+/* Each letter is a key. */
+static struct kith_former_keys list_of(const char *keys)
+{
+	struct kith_former_keys list = {.count = 0};
+
+	for (; *keys != '\0'; keys++)
+		kith_former_keys_add(&list, (uint8_t[KITH_KEY_LEN]){(uint8_t)*keys});
+	return list;
+}
+
+static void set_keys(struct kith_idfile *f, const char *keys, const char *replaced)
+{
+	*f = (struct kith_idfile){.name = "web", .authority_count = 1, .former = list_of(replaced)};
+	for (; *keys != '\0'; keys++)
+		f->cluster_keys[f->cluster_key_count++][0] = (uint8_t)*keys;
+}
+
+static void a_later_ticket_brings_no_older_key(void **state)
+{
+	static const struct {
+		const char *own, *given_up, *listed, *offered, *replaced, *wanted;
+	} rows[] = {
+		{"b", "", "a", "a", "", "b"},	 /* the host joined after the change */
+		{"b", "", "a", "ab", "", "b"},	 /* the file stopped after round 1 */
+		{"c", "", "ab", "b", "a", "c"},	 /* the file missed the second change */
+		{"cb", "ab", "", "a", "", "cb"}, /* some peers still send with b */
+		{"a", "", "", "b", "a", "b"},	 /* the host missed a change */
+		{"b", "", "a", "c", "", "c"},	 /* likewise, and the file has no list */
+		{"a", "", "", "ab", "", "ab"},	 /* round 1 */
+		{"ab", "", "", "ba", "a", "ba"}, /* round 2 */
+		{"ba", "a", "a", "b", "a", "b"}, /* round 3 */
+		{"ba", "", "a", "a", "b", "a"},	 /* the operator undid a change of the file */
+	};
+	static struct kith_idfile old, new;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		const struct kith_former_keys given_up = list_of(rows[i].given_up);
+		char keys[KITH_CLUSTER_KEYS_MAX + 1] = "";
+
+		set_keys(&old, rows[i].own, rows[i].listed);
+		set_keys(&new, rows[i].offered, rows[i].replaced);
+		new.has_ticket = true;
+		in = (struct kith_plan_input){
+			.installed = {.file = &old, .signer.flags = KITH_VOUCH_TICKET},
+			.offered = {.file = &new, .signer.key = {1}, .until_s = DAY_S},
+			.former = &given_up};
+		kith_plan_make(&plan, &in);
+		for (int k = 0; k < plan.file.cluster_key_count; k++)
+			keys[k] = (char)plan.file.cluster_keys[k][0];
+		if (strcmp(keys, rows[i].wanted) != 0 ||
+		    plan.file.former.count < old.former.count ||
+		    plan.file.former.count < new.former.count)
+			fail_msg("row %zu: keys %s", i, keys);
+	}
+}
+
+static void a_damaged_list_keeps_its_whole_entries(void **state)
+{
+	static const char text[] = "# former-keys = 00000001 00000002 0000000x 00000004\n";
+	struct kith_former_keys list;
+
+	(void)state;
+	for (size_t len = 0; len < sizeof text; len++) {
+		kith_former_keys_parse(&list, text, len);
+		assert_int_equal(list.count, (len >= 24) + (len >= 33));
+	}
+}
+
 static void a_copy_needs_a_lasting_id_or_two_marks(void **state)
 {
 	/* The id, whether it lasts, its time, the host name and the hardware. */
@@ -175,6 +244,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_input_keeps_the_rules),
+		cmocka_unit_test(a_later_ticket_brings_no_older_key),
+		cmocka_unit_test(a_damaged_list_keeps_its_whole_entries),
 		cmocka_unit_test(a_copy_needs_a_lasting_id_or_two_marks),
 	};
 
