@@ -255,7 +255,10 @@ def latecomers():
 
     first.kith("authority", "pool", "app", *ROOT)
     Path("stale.pool").write_text(Path("app.pool").read_text())
+    Path("stale").write_text(Path("prod.authority").read_text())
     paused.install(ticket(*ROOT), "-n", "paused")
+    away = Host("away", clock)
+    away.install(ticket(*ROOT), "-n", "away")
     key = first.kith("key", "new").stdout.strip()
     old_id = first.ask("key", "list", "--state", "first")["keys"][0]["id"]
     for words in ("add", "-"), ("add", "--first", "-"), ("drop", old_id):
@@ -264,13 +267,22 @@ def latecomers():
             host.kith("key", *words, "--state", host.name, stdin=key)
     paused.install(ticket(*ROOT))
     check("a ticket makes up for a missed drop", stored(paused, "cluster-key") == [key])
+    away.install(ticket(*ROOT, *OFFLINE))
+    check("an offline ticket makes up for a missed change", stored(away, "cluster-key") == [key])
 
     first.kith("authority", "pool", "app", *ROOT)
     late.install(ticket("-a", "app.pool"), "-n", "late")
+    late.install(ticket("-a", "stale.pool", *OFFLINE))
+    check("a host takes no key that was dropped before it joined", stored(late, "cluster-key") == [key])
     late.start(first)
     until(lambda: first.sees(late))
+    late.install(ticket("-a", "stale", *OFFLINE))
+    check("    nor while it runs, from another signer", stored(late, "cluster-key") == [key])
+    late.install(ticket("-a", "app.pool"))
     first.kith("renew", "--auto", "-a", "app.pool")
     until(Path("late/certificate").exists)
+    file = Path("late/cluster.join")  # 1.3.0 stored no list
+    file.write_text(re.sub("# former-keys.*\n", "", file.read_text()))
     late.install(ticket("-a", "stale.pool", *OFFLINE))
     check("an outdated pool file cuts no renewed host off", stored(late, "cluster-key") == [key])
 

@@ -382,6 +382,7 @@ static enum kith_exit read_source(struct kith_cli *c, const char *path, struct k
 		memcpy(f->cluster, authority.cluster, sizeof(f->cluster));
 		memcpy(f->cluster_keys, authority.cluster_keys, sizeof(f->cluster_keys));
 		f->cluster_key_count = authority.cluster_key_count;
+		f->former = authority.former;
 	}
 	if (text != input)
 		kith_file_free(&text, len);
@@ -406,6 +407,7 @@ static enum kith_exit copy(struct kith_cli *c, struct ring *k, const char *path)
 				     "%s has no cluster key of %s", path, k->authority.cluster);
 	memcpy(k->keys, k->id.cluster_keys, sizeof(k->id.cluster_keys));
 	*k->count = k->id.cluster_key_count;
+	kith_former_keys_merge(&k->authority.former, &k->id.former);
 	kith_key_id(k->keys[0], id);
 	got = kith_signer_ask(c, &signer, false);
 	if (got == KITH_EXIT_YES && kith_gate_check_keys(&unreported, &signer) != KITH_EXIT_YES)

@@ -110,6 +110,7 @@ enum kith_exit kith_admit_file(struct kith_cli *c, const struct kith_authority_f
 	memcpy(f->cluster, authority->cluster, sizeof(f->cluster));
 	memcpy(f->cluster_keys, authority->cluster_keys, sizeof(f->cluster_keys));
 	f->cluster_key_count = authority->cluster_key_count;
+	f->former = authority->former;
 	memcpy(f->seeds, authority->seeds, sizeof(f->seeds));
 	f->seed_count = authority->seed_count;
 	if (certificate.len > 0) {
