@@ -2,20 +2,16 @@
 #include "daemon/daemon.h"
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
+#include "query/services/signers.h"
 #include "query/state/members.h"
 #include <stdio.h>
 
 /* Who came by a ticket goes on with the next one; nobody has to sign for it. */
 static void write_cure(const struct kith_daemon *d, const struct kith_member *self, char *cure, size_t size)
 {
-	struct kith_certificate cert;
-	struct kith_authority a;
-
 	if (kith_member_is_of_pool(d->host.node, self))
 		snprintf(cure, size, "on a host that renews its pool: kith renew --auto");
-	else if (kith_certificate_read(self->certificate.p, self->certificate.len, &cert) == 0 &&
-	    kith_identity_issuer(d->host.node, cert.issuer, &a) &&
-	    (a.scope.flags & KITH_VOUCH_TICKET) != 0)
+	else if (kith_signer_is_known_ticket(d->host.node, self->issuer))
 		snprintf(cure, size, "with a new ticket: kith join --ticket FILE");
 	else
 		snprintf(cure, size, "on the host with the authority file: kith renew %s", self->name);

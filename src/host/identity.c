@@ -308,18 +308,3 @@ bool kith_identity_is_revoked(const struct kith_idfile *id, const struct kith_st
 	kith_report_clear(&ignored);
 	return is_revoked;
 }
-
-bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],
-			  struct kith_authority *a)
-{
-	struct kith_authority each;
-	bool is_found = false;
-	uint32_t cursor = 0;
-
-	while ((!is_found || a->is_retired) && kith_node_authorities(node, &cursor, &each) == 1)
-		if (memcmp(each.id, id, sizeof(each.id)) == 0) {
-			*a = each;
-			is_found = true;
-		}
-	return is_found;
-}

@@ -35,8 +35,5 @@ void kith_identity_configure(struct kith_config *out, const struct kith_idfile *
  * if the list is full. */
 bool kith_identity_trust(uint8_t keys[KITH_AUTHORITIES_MAX][KITH_KEY_LEN], uint8_t *count,
 			 const uint8_t key[KITH_KEY_LEN]);
-/* Finds an authority, by a valid delegation if it has one. Returns false if it is unknown. */
-bool kith_identity_issuer(const struct kith_node *node, const uint8_t id[16],
-			  struct kith_authority *a);
 
 #endif

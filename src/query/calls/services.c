@@ -5,6 +5,7 @@
 #include "query/request/conn.h"
 #include "query/services/offers_queue.h"
 #include "query/services/owner.h"
+#include "query/services/signers.h"
 
 #include <string.h>
 
@@ -202,7 +203,7 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 	for (const char *p = d->name; *p != '\0'; p++)
 		kith_text_str(&t, *p == '\'' ? "'\\''" : (const char[]){*p, '\0'});
 	kith_text_str(&t, is_external ? "' --external" : "'");
-	if (kith_member_is_of_ticket(s->host.node, &self))
+	if (kith_signer_is_known_ticket(s->host.node, self.issuer))
 		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
 				  "which a new ticket would not");
 	kith_text_init(&m, out->message, sizeof(out->message));

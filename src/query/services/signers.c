@@ -14,6 +14,16 @@ static bool next_delegation(const struct kith_node *node, const uint8_t *id, uin
 	return false;
 }
 
+bool kith_signer_is_known_ticket(const struct kith_node *node, const uint8_t signer[16])
+{
+	struct kith_authority a;
+
+	for (uint32_t cursor = 0; kith_node_authorities(node, &cursor, &a);)
+		if (memcmp(a.id, signer, ID_LEN) == 0)
+			return kith_signer_is_ticket(node, signer);
+	return false;
+}
+
 bool kith_signer_is_retired(const struct kith_node *node, const uint8_t signer[16])
 {
 	struct kith_authority a;

@@ -19,6 +19,8 @@ static inline bool kith_signer_is_ticket(const struct kith_node *node, const uin
 	return true;
 }
 
+/* The same, but false for an unknown key. Use it for reports and advice, and not for rights. */
+bool kith_signer_is_known_ticket(const struct kith_node *node, const uint8_t signer[16]);
 /* Returns whether the key is known, and retired on every path. An expired key becomes unknown. */
 bool kith_signer_is_retired(const struct kith_node *node, const uint8_t signer[16]);
 /* Returns whether `signer` is `principal`, or its renewer, or a ticket of that pool. */

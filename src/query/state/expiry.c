@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "query/services/signers.h"
 #include "query/state/members.h"
 
 #include <string.h>
@@ -165,7 +166,7 @@ static void note_renewal(const struct kith_node *node, const struct renewers *r,
 {
 	const int64_t left_s = m->certificate_not_after - now_s;
 	const bool is_of_pool = kith_member_is_of_pool(node, m);
-	const bool is_of_ticket = !is_of_pool && kith_member_is_of_ticket(node, m);
+	const bool is_of_ticket = !is_of_pool && kith_signer_is_known_ticket(node, m->issuer);
 	struct kith_certificate c;
 	bool is_late = false;
 

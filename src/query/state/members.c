@@ -185,17 +185,6 @@ void kith_text_member(struct kith_text *t, const struct kith_node *node, const s
 		kith_text_str(t, m->name);
 }
 
-bool kith_member_is_of_ticket(const struct kith_node *node, const struct kith_member *m)
-{
-	struct kith_authority a;
-	uint32_t cursor = 0;
-
-	while (kith_node_authorities(node, &cursor, &a))
-		if (memcmp(a.id, m->issuer, sizeof(a.id)) == 0 && (a.scope.flags & KITH_VOUCH_TICKET) != 0)
-			return true;
-	return false;
-}
-
 bool kith_member_is_of_pool(const struct kith_node *node, const struct kith_member *m)
 {
 	struct kith_authority pool, a;

@@ -50,7 +50,6 @@ bool kith_member_name_matches(const char *name, struct kith_bytes text);
 /* Returns true if `text` is the id, or its first 4 or more digits. */
 bool kith_member_id_matches(const struct kith_mid *mid, struct kith_bytes text);
 
-bool kith_member_is_of_ticket(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether a pool or one of its tickets signed the member's certificate. */
 bool kith_member_is_of_pool(const struct kith_node *node, const struct kith_member *m);
 

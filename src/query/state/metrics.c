@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "query/codec/when.h"
 #include "query/services/grade.h"
+#include "query/services/signers.h"
 #include "query/state/members.h"
 #include "query/state/problems.h"
 
@@ -33,7 +34,7 @@
 	X(certificate_expiry_timestamp_seconds, "when the certificate of this host expires", \
 	  m->state.self.certificate_not_after) \
 	X(joined_by_ticket, "1 if a ticket or a pool signed the certificate of this host", \
-	  kith_member_is_of_ticket(m->s->host.node, &m->state.self)) \
+	  kith_signer_is_known_ticket(m->s->host.node, m->state.self.issuer)) \
 	X(renewals_overdue, "live members whose renewal is late or not stored", m->state.expiries.overdue) \
 	X(members_expired, "running members dropped in the last hour for an expired certificate", \
 	  m->state.expiries.dropped) \

@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "query/codec/apart.h"
 #include "query/codec/limits.h"
+#include "query/services/signers.h"
 #include "query/state/diagnosis.h"
 #include "query/state/members.h"
 
@@ -218,7 +219,7 @@ static void ending_certificate(struct kith_condition *s)
 		if (!ends_within(s, &s->self, CERTIFICATE_NOTE_DAYS))
 			return; /* the pool's renewal is not late yet */
 		hint = "on a host that renews its pool: kith renew --auto";
-	} else if (kith_member_is_of_ticket(s->app->host.node, &s->self)) {
+	} else if (kith_signer_is_known_ticket(s->app->host.node, s->self.issuer)) {
 		hint = "with a new ticket: kith join --ticket FILE";
 	} else {
 		snprintf(renew, sizeof(renew), "on the host with the authority file: kith renew %s%s",
@@ -259,7 +260,7 @@ static void expired_certificates(struct kith_condition *s)
 			return;
 		}
 		snprintf(hint, sizeof(hint),
-			 kith_member_is_of_ticket(node, &m)
+			 kith_signer_is_known_ticket(node, m.issuer)
 				 ? "on %s, with a new ticket: kith join --ticket FILE"
 				 : "on the host with the authority file: kith renew %s --file",
 			 operand(s, &m, name));
