@@ -108,9 +108,12 @@ static bool ends_soon(const struct kith_member *self, int64_t now_s)
 	const int64_t left_s = self->certificate_not_after - now_s;
 	struct kith_certificate c;
 
+	if (kith_certificate_read(self->certificate.p, self->certificate.len, &c) != 0)
+		return left_s < EXPIRY_WARNING_S;
+	if (kith_long_days(c.serial, c.not_after, now_s) > 0)
+		return left_s < KITH_LONG_WARN_DAYS * DAY_S;
 	return left_s < EXPIRY_WARNING_S &&
-	       (kith_certificate_read(self->certificate.p, self->certificate.len, &c) != 0 ||
-		left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / KITH_LIFETIME_LAST_PART);
+	       left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / KITH_LIFETIME_LAST_PART;
 }
 
 static void on_clock(void *agent)

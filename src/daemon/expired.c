@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Holds back the start while the certificate has expired by a clock that may be wrong. */
+#include "base/lifetime.h"
 #include "daemon/daemon.h"
 #include "daemon/net/held.h"
 #include "daemon/runtime/notify.h"
@@ -59,16 +60,18 @@ static bool try_again(struct kith_daemon *d, struct kith_setup *s, int *code, st
 
 int kith_expired_wait(struct kith_daemon *d, struct kith_setup *s, struct kith_report *r)
 {
-	char cure[KITH_NAME_MAX + 128];
+	const int days = kith_long_days(s->certificate.serial, s->certificate.not_after,
+					kith_clock_unix_ms() / 1000);
+	char cure[KITH_NAME_MAX + 128], flag[KITH_DAYS_FLAG_TEXT];
 	int code = 0;
 
 	if (!must_wait(s))
 		return 0;
 	snprintf(cure, sizeof cure,
-		 "set the clock; or on the host with the authority file: kith renew %s --file; "
+		 "set the clock; or on the host with the authority file: kith renew %s%s --file; "
 		 "then here: "
 		 "kith join FILE",
-		 s->id.name);
+		 s->id.name, kith_days_flag(days, flag));
 	kith_log(d->host.log, CERTIFICATE_WAITING, kith_f_text("cure", cure));
 	kith_held_discard_stored();
 	kith_notify("READY=1\nSTATUS=waiting: the certificate has expired, or the clock is wrong");

@@ -47,6 +47,15 @@ bool kith_expiry_is_within(const struct kith_node *node, const struct kith_membe
 	return false;
 }
 
+int kith_member_long_days(const struct kith_member *m, int64_t now_s)
+{
+	struct kith_certificate c;
+
+	if (kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0)
+		return 0;
+	return kith_long_days(c.serial, c.not_after, now_s);
+}
+
 /* --- the next expiries ----------------------------------------------------------------------- */
 
 struct renewers {
@@ -160,7 +169,8 @@ static bool has_renewer(const struct renewers *r, const struct kith_certificate 
 }
 
 /* A renewer acts when a third of the lifetime is left, so it is late at a quarter. A cluster that
- * never had a renewer is renewed by hand, and nothing is late there. */
+ * never had a renewer is renewed by hand, and nothing is late there. The same holds for a long
+ * certificate that no renewer covers. */
 static void note_renewal(const struct kith_node *node, const struct renewers *r,
 			 const struct kith_member *m, int64_t now_s, struct kith_expiries *x)
 {
@@ -177,7 +187,9 @@ static void note_renewal(const struct kith_node *node, const struct renewers *r,
 		if (kith_expiry_is_within(node, m, now_s, NEAR_DAYS))
 			lower(&x->near[KITH_EXPIRY_CERTIFICATE], m->certificate_not_after, m->name);
 	}
-	if (!is_of_ticket && kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0) {
+	if (!is_of_ticket && kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0 &&
+	    (is_of_pool || kith_long_days(c.serial, c.not_after, now_s) == 0 ||
+	     has_renewer(r, &c))) {
 		const int64_t life_s = kith_lifetime_s(c.serial, c.not_after, now_s);
 
 		is_late = (r->is_in_use || is_of_pool) && left_s < life_s / 4;
@@ -257,6 +269,7 @@ static void note_member(struct kith_app *s, const struct kith_member *m)
 		memcpy(entry->name, m->name, strnlen(m->name, KITH_NAME_MAX));
 	}
 	entry->not_after = m->certificate_not_after;
+	entry->long_days = kith_member_long_days(m, s->t.unix_ms / 1000);
 	entry->dropped = KITH_NEVER;
 	if (!kith_expiry_is_refused(s, m->certificate_not_after))
 		entry->was_running = is_running;

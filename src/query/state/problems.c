@@ -34,6 +34,16 @@ static bool ends_within(const struct kith_condition *s, const struct kith_member
 	return kith_expiry_is_within(s->app->host.node, m, s->app->t.unix_ms / 1000, days);
 }
 
+static int long_days(const struct kith_condition *s, const struct kith_member *m)
+{
+	return kith_member_long_days(m, s->app->t.unix_ms / 1000);
+}
+
+static int note_days(const struct kith_condition *s, const struct kith_member *m)
+{
+	return long_days(s, m) > 0 ? KITH_LONG_WARN_DAYS : CERTIFICATE_NOTE_DAYS;
+}
+
 static void count_member(struct kith_condition *s, const struct kith_member *m)
 {
 	const enum kith_absence absence = kith_absence_of(s->app, m);
@@ -44,8 +54,6 @@ static void count_member(struct kith_condition *s, const struct kith_member *m)
 		s->announced_restarts += !m->shutdown;
 	}
 	s->has_old_member |= m->proto_max < KITH_PROTOCOL_POOLS;
-	s->ending += !m->self && m->status != KITH_STATUS_LEFT && absence != KITH_ABSENCE_DEPARTED &&
-		     left_s(s, m) >= 0 && ends_within(s, m, CERTIFICATE_NOTE_DAYS);
 }
 
 void kith_condition_look(struct kith_condition *s, struct kith_app *app)
@@ -209,11 +217,12 @@ static void ending_certificate(struct kith_condition *s)
 {
 	const int64_t own_s = kith_certificate_left_s(s);
 	const int days = own_s > 0 ? (int)((own_s + DAY_S - 1) / DAY_S) : 1;
-	const bool is_note = !ends_within(s, &s->self, CERTIFICATE_WARN_DAYS);
-	char name[KITH_NAME_MAX + 1], renew[KITH_NAME_MAX + 96];
+	const bool is_note = long_days(s, &s->self) == 0 &&
+			     !ends_within(s, &s->self, CERTIFICATE_WARN_DAYS);
+	char name[KITH_NAME_MAX + 1], renew[KITH_NAME_MAX + 96], flag[KITH_DAYS_FLAG_TEXT];
 	const char *hint = renew;
 
-	if (own_s >= CERTIFICATE_NOTE_DAYS * DAY_S)
+	if (own_s >= note_days(s, &s->self) * DAY_S)
 		return;
 	if (own_s >= 0 && kith_member_is_of_pool(s->app->host.node, &s->self)) {
 		if (!ends_within(s, &s->self, CERTIFICATE_NOTE_DAYS))
@@ -222,8 +231,9 @@ static void ending_certificate(struct kith_condition *s)
 	} else if (kith_signer_is_known_ticket(s->app->host.node, s->self.issuer)) {
 		hint = "with a new ticket: kith join --ticket FILE";
 	} else {
-		snprintf(renew, sizeof(renew), "on the host with the authority file: kith renew %s%s",
-			 operand(s, &s->self, name), own_s < 0 ? " --file" : "");
+		snprintf(renew, sizeof(renew), "on the host with the authority file: kith renew %s%s%s",
+			 operand(s, &s->self, name), kith_days_flag(long_days(s, &s->self), flag),
+			 own_s < 0 ? " --file" : "");
 	}
 	if (own_s < 0)
 		kith_problem(s, KITH_PROBLEM(CERTIFICATE_EXPIRED, .hint = hint),
@@ -233,22 +243,66 @@ static void ending_certificate(struct kith_condition *s)
 			     "this host's certificate expires within %d day%s", days, days == 1 ? "" : "s");
 }
 
+static bool may_end_soon(const struct kith_condition *s, const struct kith_member *m)
+{
+	return left_s(s, m) >= 0 && left_s(s, m) < KITH_LONG_WARN_DAYS * DAY_S &&
+	       m->status != KITH_STATUS_LEFT && kith_absence_of(s->app, m) != KITH_ABSENCE_DEPARTED;
+}
+
+/* Returns NULL unless a long certificate is due. One command gives all its hosts the same lifetime, so
+ * the hint names a single host while the lifetimes differ. */
+static const char *long_hint(const struct kith_condition *s, char *hint, size_t size)
+{
+	char name[KITH_NAME_MAX + 1] = "", flag[KITH_DAYS_FLAG_TEXT];
+	int least = KITH_LONG_DAYS_MAX, most = 0;
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(s->app->host.node, &cursor, &m);) {
+		int days;
+
+		if (!may_end_soon(s, &m) || kith_signer_is_known_ticket(s->app->host.node, m.issuer))
+			continue;
+		days = long_days(s, &m);
+		if (days < least)
+			least = days;
+		if (days > most) {
+			most = days;
+			(void)operand(s, &m, name);
+		}
+	}
+	snprintf(hint, size, "on the host with the authority file: kith renew %s%s",
+		 least == most ? "--all --within 90" : name, kith_days_flag(most, flag));
+	return most > 0 ? hint : NULL;
+}
+
 /* Who looks after the cluster sees it at any host, before each of them tells it of itself. */
 static void ending_certificates(struct kith_condition *s)
 {
-	if (s->ending == 0)
+	char hint[KITH_NAME_MAX + 128];
+	int days = CERTIFICATE_NOTE_DAYS;
+	struct kith_member m;
+	uint32_t count = 0;
+
+	for (uint32_t cursor = 0; kith_node_members(s->app->host.node, &cursor, &m);) {
+		if (m.self || !may_end_soon(s, &m) || !ends_within(s, &m, note_days(s, &m)))
+			continue;
+		count++;
+		if (long_days(s, &m) > 0)
+			days = KITH_LONG_WARN_DAYS;
+	}
+	if (count == 0)
 		return;
-	kith_problem(s, KITH_PROBLEM(CERTIFICATES_END),
-		     s->ending == 1 ? "the certificate of %u other host expires within 30 days"
-				    : "the certificates of %u other hosts expire within 30 days",
-		     s->ending);
+	kith_problem(s, KITH_PROBLEM(CERTIFICATES_END, .hint = long_hint(s, hint, sizeof(hint))),
+		     count == 1 ? "the certificate of %u other host expires within %d days"
+				: "the certificates of %u other hosts expire within %d days",
+		     count, days);
 }
 
 /* The members in the hour between their expiry and their removal. */
 static void expired_certificates(struct kith_condition *s)
 {
 	const struct kith_node *node = s->app->host.node;
-	char name[KITH_NAME_MAX + 1], hint[KITH_NAME_MAX + 128];
+	char name[KITH_NAME_MAX + 1], hint[KITH_NAME_MAX + 128], flag[KITH_DAYS_FLAG_TEXT];
 	struct kith_member m;
 
 	for (uint32_t cursor = 0, shown = 0; kith_node_members(node, &cursor, &m);) {
@@ -259,11 +313,13 @@ static void expired_certificates(struct kith_condition *s)
 			kith_problem(s, KITH_PROBLEM(MEMBER_CERTIFICATE_EXPIRED), "more certificates have expired");
 			return;
 		}
-		snprintf(hint, sizeof(hint),
-			 kith_signer_is_known_ticket(node, m.issuer)
-				 ? "on %s, with a new ticket: kith join --ticket FILE"
-				 : "on the host with the authority file: kith renew %s --file",
-			 operand(s, &m, name));
+		if (kith_signer_is_known_ticket(node, m.issuer))
+			snprintf(hint, sizeof(hint), "on %s, with a new ticket: kith join --ticket FILE",
+				 operand(s, &m, name));
+		else
+			snprintf(hint, sizeof(hint),
+				 "on the host with the authority file: kith renew %s%s --file",
+				 operand(s, &m, name), kith_days_flag(long_days(s, &m), flag));
 		kith_problem(s, KITH_PROBLEM(MEMBER_CERTIFICATE_EXPIRED, .member = m.name, .hint = hint),
 			     "the certificate of %s has expired; the host is dropped within the hour",
 			     m.name);

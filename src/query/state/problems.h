@@ -48,7 +48,6 @@ struct kith_condition {
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
 	struct kith_expiries expiries;
-	uint32_t ending;   /* others whose certificate ends soon */
 };
 
 /* Names a row and any other fields: KITH_PROBLEM(SEED_FAILED, .hint = cure). */

@@ -212,6 +212,42 @@ static void problems_name_their_cure(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'state':'healthy'");
 }
 
+static void set_lifetime(uint32_t member, int64_t days, int64_t left_days)
+{
+	static struct kith_certificate all[3];
+	struct kith_member *m = &w.node->members[member];
+	struct kith_certificate *cert = &all[member];
+
+	cert->not_after = m->certificate_not_after = (uint32_t)(w.t.unix_ms / 1000 + left_days * 86400);
+	cert->serial = (uint64_t)(cert->not_after - days * 86400) * 1000;
+	m->certificate = (struct kith_bytes){(const uint8_t *)cert, sizeof(*cert)};
+}
+
+static void a_long_certificate_warns_early_and_stays_long(void **state)
+{
+	(void)state;
+	fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
+	fake_node_add(w.node, "db-2", KITH_STATUS_ALIVE, w.t.now);
+	set_lifetime(0, 400, 89);
+	rpc_holds(ask("kith.status", "{}"), "'problems':[{'code':'renewer_missing'");
+	set_lifetime(0, 3650, 90);
+	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
+	w.node->has_authority = true; /* a renewer that covers nobody */
+	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
+	set_lifetime(0, 3650, 89);
+	rpc_holds(ask("kith.status", "{}"), "kith renew web-1 --days 3650','note':false}]}");
+	set_lifetime(0, 730, -1);
+	rpc_holds(ask("kith.status", "{}"), "kith renew web-1 --days 730 --file'");
+	set_lifetime(0, 3650, 3650);
+	set_lifetime(1, 3650, 89);
+	rpc_holds(ask("kith.status", "{}"), "1 other host expires within 90 days");
+	rpc_holds(ask("kith.status", "{}"), "kith renew --all --within 90 --days 3650','note':true}]}");
+	set_lifetime(2, 400, 20);
+	rpc_holds(ask("kith.status", "{}"), "kith renew db-1 --days 3650'");
+	set_lifetime(1, 3650, 3650);
+	rpc_holds(ask("kith.status", "{}"), "kith renew --all --within 30;");
+}
+
 static void an_expired_member_is_named_before_it_is_dropped(void **state)
 {
 	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
@@ -537,6 +573,7 @@ int main(void)
 		TEST(the_first_word_is_the_worst_that_holds),
 		TEST(a_node_that_has_left_is_leaving),
 		TEST(problems_name_their_cure),
+		TEST(a_long_certificate_warns_early_and_stays_long),
 		TEST(an_expired_member_is_named_before_it_is_dropped),
 		TEST(a_wrong_clock_is_told),
 		TEST(a_full_table_is_told),
