@@ -196,6 +196,7 @@ libkith_query_la_SOURCES = \
 	%D%/state/problem_report.c \
 	%D%/state/problems.c \
 	%D%/state/problems.h \
+	%D%/state/problems_grace.c \
 	%D%/state/problems_members.c \
 	%D%/state/problems_network.c \
 	%D%/state/problems_renewal.c \

@@ -118,6 +118,37 @@ def grace():
     check("another authority file takes the key", keys("stale") == keys("prod.authority"))
 
 
+def deadline():
+    clock = Clock("all")
+    first, = cluster(clock, "first")
+
+    def warning(day=None):
+        if day is not None:
+            first.stop(signal.SIGTERM)
+            clock.set(day)
+            first.start()
+        return first.problems().get("grace_ends", {})
+
+    pool = first.ask("authority", "pool", "app", "--name", "app-*")["id"]
+    first.kith("ticket", "--ttl", "29d", "--name", "short-*")
+    first.kith("revoke", "--ticket", first.ask("ticket", "--ttl", "90d")["ticket"])
+    job = ("ticket", "--ttl", "90d", "--name", "job-*")
+    ticket = first.ask(*job)["ticket"]
+    first.kith(*ROTATE)
+    check("a rotation causes no warning at first", not warning())
+    check("the end of a grace period that a file needs is a note", warning(17)["note"])
+    later = first.ask("ticket", "--ttl", "90d", "--name", "later-*")["ticket"]
+    first.kith(*ROTATE, "--grace", "40d")
+    check("    and then a fault, despite another rotation", not warning(24)["note"])
+    cures = {pool: ("authority", "pool", "app", "--name", "app-*"), ticket: job}
+    while cures:
+        first.kith(*cures.pop(re.search("[0-9a-f]{32}", warning()["message"])[0]))
+    check("new files end it", not warning() and keys("app.pool") == keys("prod.authority"), warning())
+    check("a ticket from between the rotations has the second deadline", later in warning(51)["message"])
+    first.kith(*ROTATE, "--end-grace")
+    check("--end-grace ends the warning", not warning())
+
+
 def interruption():
     first, second, stuck = cluster(Clock("all"), "first", "second", "stuck")
     bring_up(first, second, stuck)
@@ -231,5 +262,5 @@ def older_member():
     check("a downgraded member keeps the new key", is_current(old))
 
 
-run(grace, interruption, expiry, two_operators, files, signers,
+run(grace, deadline, interruption, expiry, two_operators, files, signers,
     *[older_member] * ("OLD_KITHD" in os.environ))

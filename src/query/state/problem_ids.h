@@ -47,6 +47,7 @@
 	  "stop it, or give this host a new identity: kith admit NAME")                            \
 	X(FIELDS_IGNORED, "fields_ignored", NOTE,                                                  \
 	  "remove them from the definition; see kith-consul(7)")                                   \
+	X(GRACE_ENDS, "grace_ends", FAULT, "")                                                     \
 	X(HISTORY_BEHIND, "history_behind", NOTE, "df; journalctl -u kithd")                       \
 	X(HOST_DRAINED, "host_drained", NOTE, "kith undrain")                                      \
 	X(ISOLATED, "isolated", FAULT, "kith members state=failed")                                \

@@ -537,6 +537,7 @@ void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx)
 	expired_members(s);
 	ending_certificates(s);
 	kith_problems_of_renewal(s);
+	kith_problems_of_grace(s);
 	full_table(s);
 	if (host->problems != NULL)
 		host->problems(host->ctx, s);

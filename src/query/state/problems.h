@@ -73,6 +73,8 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app);
 void kith_problems(struct kith_condition *s, kith_problem_f fn, void *ctx);
 /* The part of them that concerns renewers and delegations; problems_renewal.c. */
 void kith_problems_of_renewal(struct kith_condition *s);
+/* The part that concerns former cluster keys; problems_grace.c. */
+void kith_problems_of_grace(struct kith_condition *s);
 /* The part that concerns the paths to other members; problems_network.c. Of s it needs only `app`,
  * `on_problem`, `self`, `view` and `feedback`, so that the daemon can afford to poll it for the log. */
 void kith_problems_of_network(struct kith_condition *s);
