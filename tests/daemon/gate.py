@@ -31,7 +31,7 @@ KEY_LINE = re.compile(r"cluster-key = .*\n")
 CLAIMS = {
     "sound": "the node accepts whatever a command signs beside it",
     "complete": "no command refuses what the node accepts",
-    "current": "a current file is never refused within its scope",
+    "current": "a file with the current key is never refused within the current scope",
     "log": "without a kithd, a command refuses just what its log has ended",
     "silent": "a refused command gives no key away, and logs nothing",
     "revoker": "only an authority in force reports a revocation",
@@ -45,8 +45,12 @@ def write_secret(path, text):
     Path(path).write_text(text)
 
 
+def current_key():
+    return KEY_LINE.search(Path("prod.authority").read_text())[0]
+
+
 class Declined(Exception):
-    """A step finds no key, exceeds a narrowed scope, or would pass an unsent scope to an heir."""
+    """A step finds no key, or exceeds a narrowed scope."""
 
 
 class Signer:
@@ -93,7 +97,7 @@ class History:
         self.told.append(" ".join(words))
         self.clock.set(self.clock.days + 2 / 86400)  # a delegation's date has whole seconds
         answer = self.ask(*words)
-        if not answer["ok"] and answer["error"]["code"] in ("outside_scope", "unverified"):
+        if not answer["ok"] and answer["error"]["code"] == "outside_scope":
             raise Declined
         assert answer["ok"], "\n".join([*self.told, str(answer)])
         return answer
@@ -139,7 +143,7 @@ class History:
         s = self.delegation(*OFFLINE)
         s.is_frozen = True
         if is_retired:
-            self.retirement(s, s.parent)
+            self.retire(s, s.parent)
 
     def short_delegation(self):
         self.delegation("--days", "1").is_ended = True
@@ -172,11 +176,13 @@ class History:
             s = self.delegation(parent=s)
         self.succession("--certificate-days", "30")
 
-    def retirement(self, s=None, by=None):
-        s = s or self.pick(lambda s: s.parent)
-        by = by or (s.parent if s.is_pool else self.random.choice((s, s.parent)))
-        verb = ("revoke", "--ticket") if s.is_pool else ("authority", "retire")
-        self.do(*verb, s.id, "--expel", *by.flag)
+    def retirement(self):
+        s = self.delegation()
+        self.create("pool", parent=s)
+        self.retire(s, self.random.choice((s, s.parent)))
+
+    def retire(self, s, by):
+        self.do("authority", "retire", s.id, "--expel", *by.flag)
         by.ended_in_log.add(s.id)
         s.is_ended = True
 
@@ -201,7 +207,9 @@ class History:
                 (self.short_delegation,), (self.unsent_widening,), (self.succession, "--days", "5"),
                 (self.succession_above_long_chain,), (self.retirement,), (self.revocation, True),
                 (self.revocation, False), (self.key_change,)]
-        for step, *arguments in random.Random(seed // 3).sample(deck, len(deck))[seed % 3::3]:
+        hand = random.Random(seed // 3).sample(deck, len(deck))[seed % 3::3]
+        # An unsent scope comes last, because it would hold a succession back.
+        for step, *arguments in sorted(hand, key=lambda card: card[0] == self.unsent_widening):
             with contextlib.suppress(Declined):
                 step(*arguments)
             self.remember()
@@ -289,7 +297,7 @@ class Offer:
         if text := self.run("authority", "renewer", "--no-services", "--no-events"):
             path = re.search(r"(vouching = .*\n(\s.*\n)*)+", text)[0]
             bare = f"bare{next(self.h.numbers)}"
-            key = KEY_LINE.search(Path("prod.authority").read_text())[0]
+            key = current_key()
             write_secret(bare, text.replace(path, key))
             return self.h.kith("admit", "in-below", "--zone", "z", "--days", "1", "--no-services",
                                "--no-events", "-a", bare, *OFFLINE).stdout + path
@@ -321,7 +329,7 @@ class Offer:
         is_logged_end = s.id in s.ended_in_log or (state and s.host_id in s.ended_in_log)
         informed = self.sign(verb, needs_log or (h.random.random() < 0.5 and not is_logged_end), True)
         context = self.context
-        if verb == self.admit_least and self.text == s.copies[-1] and s.is_in_force():
+        if verb == self.admit_least and current_key() in self.text and s.is_in_force():
             self.expect("current", informed is not None)
         if informed is not None:
             self.expect("sound", h.accepts(informed, state))
@@ -337,7 +345,8 @@ class Offer:
         self.h.rewind()
         if self.s.is_host_revoked:
             of_host = self.admit_again
-        for verb in (of_host, self.admit_least, self.admit_most, self.ticket, self.ticket_for_others,
+        # The first host brings an unsent scope to the oracle, so it asks for the most.
+        for verb in (self.admit_most, of_host, self.admit_least, self.ticket, self.ticket_for_others,
                      self.delegate, self.renewer):
             self.try_verb(verb)
 
@@ -360,7 +369,7 @@ def history_of(seed):
     def history():
         h = History(seed)
         h.play(seed)
-        key = KEY_LINE.search(Path("prod.authority").read_text())[0]
+        key = current_key()
         for s in h.signers:
             # A dropped key would hide every other defect of a copy.
             for text in dict.fromkeys([*s.copies, *(KEY_LINE.sub(key, text) for text in s.copies)]):
