@@ -270,6 +270,12 @@ def latecomers():
     away.install(ticket(*ROOT, *OFFLINE))
     check("an offline ticket makes up for a missed change", stored(away, "cluster-key") == [key])
 
+    first.kith("authority", "vouch", "later", "--vouches", *ROOT)
+    newcomer = Host("newcomer", clock)
+    newcomer.install(ticket("-a", "later.authority"), "-n", "newcomer")
+    newcomer.install(ticket("-a", "stale", *OFFLINE))
+    check("a later delegate's host knows the dropped key too", stored(newcomer, "cluster-key") == [key])
+
     first.kith("authority", "pool", "app", *ROOT)
     late.install(ticket("-a", "app.pool"), "-n", "late")
     late.install(ticket("-a", "stale.pool", *OFFLINE))

@@ -112,8 +112,9 @@ static void explain(struct kith_cli *c, struct kith_reply *progress, const char 
 			     kith_admit_date(grace_until_s, date));
 	else
 		kith_cli_say(c, "A host or a ticket with a former key now needs a new file.");
-	kith_cli_say(c, "Other authority and pool files need the key too:\n  kith key copy "
-			"THIS.authority --authority OTHER");
+	kith_cli_say(c, "Other authority and pool files need the key too:\n"
+			"  for a pool, repeat kith authority pool NAME\n"
+			"  otherwise: kith key copy THIS.authority --authority OTHER");
 }
 
 enum kith_exit kith_rotation_report(struct kith_cli *c, const struct kith_signer *known,
