@@ -47,7 +47,7 @@ ELSEWHERE = {
     "kith join --force FILE": ("tests/daemon/pools.py", 'install(short, "--force")'),
     "kith renew HOST --service NAME": ("tests/lab/case_withheld.py", 'renew("--service", "conf"'),
     "kith renew HOST --external": ("tests/lab/case_withheld.py", 'renew("--external")'),
-    **dict.fromkeys(("kith admit NAME%s --ssh root@NAME", "kith remote --json --sudo %s%s"),
+    **dict.fromkeys(("kith admit NAME%s --ssh root@NAME --days 3650", "kith remote --json --sudo %s%s"),
                     ("tests/lab/case_ssh.py", "kith admit one --ssh root@one --zone a --renewer")),
     **dict.fromkeys(("kith init --identity --describe", "kith join --quiet -",
                      "kith renew --quiet --install -", "kith members >/dev/null 2>", "kith status >",

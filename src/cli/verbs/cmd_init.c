@@ -161,14 +161,20 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			   const struct kith_admit *m)
 {
 	char start[2 * KITH_PLACE_MAX + 64], word[KITH_SHELL_WORD_MAX], issued[KITH_ISSUED_PATH_MAX];
+	char key_text[KITH_KEY_TEXT_LEN + 1];
+	uint8_t key[KITH_KEY_LEN];
 	struct kith_answer an;
 
+	if (kith_admit_public_key(c, f, key) != KITH_EXIT_YES)
+		return c->failure.exit;
+	kith_key_write(key, key_text);
 	kith_install_start(in, start, sizeof(start));
 	if (c->json) {
 		kith_answer_init(&an, true);
 		kith_answer_text(&an, "cluster", f->cluster);
 		kith_answer_text(&an, "name", m != NULL ? m->name : NULL);
 		kith_answer_text(&an, "authority_file", path);
+		kith_answer_text(&an, "authority_key", key_text);
 		kith_write_key_bool(&an.w, "sealed", f->is_sealed);
 		kith_answer_text(&an, "state_dir", m != NULL ? in->state_dir : NULL);
 		kith_answer_text(&an, "config_file",
@@ -180,11 +186,14 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 		kith_answer_text(&an, "next", m != NULL ? start : NULL);
 		return kith_answer_print(&an, c);
 	}
+	if (c->plain)
+		fprintf(c->out, "%s\n", key_text);
 	if (m == NULL)
 		kith_cli_say(c, "created cluster %s, which has no member yet", f->cluster);
 	else
 		kith_cli_say(c, "created cluster %s with %s as its first member", f->cluster, m->name);
 	kith_cli_say(c, "  %s  admits members: keep it secret and off the cluster's hosts", path);
+	kith_cli_say(c, "    its public key is %s", key_text);
 	if (!f->is_sealed)
 		kith_cli_say(c, "    it has no passphrase; to set one: kith key passphrase%s",
 			     kith_shell_operand(path, word));
@@ -201,10 +210,10 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			     "  found no address for this host; give one with: kith admit NAME --seed ADDR");
 	if (m != NULL)
 		kith_cli_say(c, "Next: %s", start);
-	kith_cli_say(c, "%s: kith admit NAME%s --ssh root@NAME",
+	kith_cli_say(c, "%s: kith admit NAME%s --ssh root@NAME --days 3650",
 		     m != NULL ? "then for each other host" : "Next, for each host, starting with a seed",
 		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
-	kith_cli_say(c, "Add --renewer for two of the hosts, or the certificates expire after a year.");
+	kith_cli_say(c, "Such a certificate lasts ten years, so revoke a host when you discard it.");
 	return KITH_EXIT_YES;
 }
 
@@ -403,6 +412,7 @@ const struct kith_verb kith_verb_init = {
 		"directory. Keep it off the cluster's hosts. Writes this host's identity and\n"
 		"keys to the state directory, and creates kith.conf if it is missing.\n"
 		"With --no-member, writes only the authority file.\n"
+		"With --plain, prints the authority's public key, for security.authority.\n"
 		"With --identity and no CLUSTER, only creates this host's identity and prints\n"
 		"its public key, for kith admit NAME --key KEY.",
 	.flags = kith_init_flags,
