@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* embedded JOIN_FILE STATE_DIR [NAME]: a member that answers each query with its pick of "web".
- * It also trusts the key in the environment variable AUTHORITY. */
+ * It also trusts the keys in the variables AUTHORITY and AUTHORITY_2, and listens on LISTEN. */
 #include <kith/agent.h>
 #include <kith/broadcast.h>
 #include <stdio.h>
@@ -27,7 +27,7 @@ static void read_messages(struct kith_agent *a)
 int main(int argc, char **argv)
 {
 	struct kith_agent_config config = {.size = sizeof config, .listen = "127.0.0.1:0"};
-	const char *const authorities[] = {getenv("AUTHORITY"), NULL};
+	const char *const authorities[] = {getenv("AUTHORITY"), getenv("AUTHORITY_2"), NULL};
 	const struct kith_agent_event *e;
 	struct kith_member self;
 	struct kith_agent *a;
@@ -39,6 +39,8 @@ int main(int argc, char **argv)
 	config.state_dir = argv[2];
 	config.name = argv[3];
 	config.authorities = authorities;
+	if (getenv("LISTEN") != NULL)
+		config.listen = getenv("LISTEN");
 	if (kith_agent_open(&a, &config, why, sizeof why) != 0) {
 		fprintf(stderr, "%s\n", why);
 		return 1;

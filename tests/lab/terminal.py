@@ -46,6 +46,7 @@ STAND_INS = {
             echo $! >~/kithd.pid
             test ! -e ~/late || exit 0
             exec kith -q wait 'members>=1' ;;
+        'restart kithd') systemctl stop kithd && exec systemctl start kithd; exit ;;
         'stop kithd') signal=TERM ;;
         'kill -s KILL kithd') signal=KILL ;;
         *) echo "the lab's systemctl does not support '$*'"; exit 2 ;;
@@ -68,9 +69,12 @@ ENTER = """
     """
 
 
-def _directories():
-    """Maps each of kith's directories in the manual to its path in this build."""
+def _directories(release):
+    """Maps each of kith's directories in the manual to its path in this build, or below `release`."""
     variables = dict(re.findall(r"^(\w+) = (.*)", (BUILD / "Makefile").read_text("utf-8"), re.M))
+    if release:
+        variables = {"sysconfdir": f"{release}/etc", "runstatedir": f"{release}/var/run",
+                     "localstatedir": f"{release}/var"}
 
     def expand(text):
         return re.sub(r"\$[{(](\w+)[})]", lambda match: expand(variables[match[1]]), text)
@@ -81,11 +85,11 @@ def _directories():
                                   ("/var/lib/kith", "${localstatedir}/lib/kith"))}
 
 
-def _make_root(root):
+def _make_root(root, release):
     def inside(path):
         return root / path.relative_to("/")
 
-    directories = _directories()
+    directories = _directories(release)
     private = {*directories, *directories.values(), Path("/lab"), Path("/machine"), Path("/run")}
     # Create every directory before any link, so that no mkdir can follow a link.
     for path in private:
@@ -98,6 +102,8 @@ def _make_root(root):
         for entry in parent.glob("*"):
             if not os.path.lexists(inside(entry)):
                 inside(entry).symlink_to(f"/machine{entry}")
+    if release:
+        (root / "run/release").symlink_to(release)
 
 
 def install(place):
@@ -110,16 +116,19 @@ def install(place):
 
 
 class Terminal:
-    """One shell. All processes that it starts end with it, and it ends with the test."""
+    """One shell. All processes that it starts end with it, and it ends with the test.
 
-    def __init__(self, host, name, place):
+    `release` is the prefix of an installed release, which the host runs instead of this build."""
+
+    def __init__(self, host, name, place, release=None):
         self.home, self.count = place / name, 0
         self.home.mkdir()
         (self.home / ".curlrc").write_text("fail\nsilent\nshow-error\n")
-        _make_root(place / f"{name}.root")
+        _make_root(place / f"{name}.root", release)
         environment = {key: value for key, value in os.environ.items()
                        if key.endswith("SAN_OPTIONS") or key == "LD_LIBRARY_PATH"}
-        environment.update(PATH="/lab/bin:" + os.environ["PATH"], HOME=f"/lab/{name}", TMPDIR="/lab",
+        environment.update(PATH="/run/release/bin:/run/release/sbin:/lab/bin:" + os.environ["PATH"],
+                           HOME=f"/lab/{name}", TMPDIR="/lab",
                            KITH_CHECK=str(BUILD / "kith-check"), PYTHONUNBUFFERED="1")
         self.shell = subprocess.Popen(
             ["setpriv", "--pdeathsig", "TERM", "nsenter", f"--net={host.namespace}",

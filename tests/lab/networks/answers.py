@@ -44,7 +44,7 @@ def read_name(message, at):
     return f"{message[at + 1:at + 1 + length].decode()}.{rest}".rstrip("."), end
 
 
-def resolve(host, name, kind):
+def resolve(host, name, kind, within_s=BOUND_S):
     """Returns the data of all sections by owner: addresses, and for SRV a target and a port.
 
     This runs thousands of times, so dig would cost more processor time than all the daemons."""
@@ -52,7 +52,7 @@ def resolve(host, name, kind):
     query = struct.pack("!6H", 1, 0, 1, 0, 0, 1) + question + struct.pack("!xHH", kind, 1)
     edns = struct.pack("!xHH6x", 41, 1232)
     with inside(host.namespace), socket.socket(type=socket.SOCK_DGRAM) as client:
-        client.settimeout(BOUND_S)
+        client.settimeout(within_s)
         client.connect(("127.0.0.1", 5486))
         client.send(query + edns)
         try:
