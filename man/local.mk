@@ -10,6 +10,7 @@ dist_man_MANS += \
 	%D%/kith-view.3 \
 	%D%/kith-consul.7 \
 	%D%/kith-containers.7 \
+	%D%/kith-delegation.7 \
 	%D%/kith-dns.7 \
 	%D%/kith-events.7 \
 	%D%/kith-experiments.7 \
@@ -22,6 +23,7 @@ dist_man_MANS += \
 	%D%/kith-operations.7 \
 	%D%/kith-protocol.7 \
 	%D%/kith-quickstart.7 \
+	%D%/kith-recovery.7 \
 	%D%/kith-scenario.5 \
 	%D%/kith-serf.7 \
 	%D%/kith-services.5 \

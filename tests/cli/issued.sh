@@ -190,7 +190,7 @@ run init prod --name a --state new --config a.conf
 check "another authority does not go on with it" exits 6
 check "and is not made" test ! -e prod.authority
 
-# ---- the authority is lost, as kith-admission(7) has it
+# ---- the authority is lost, as kith-recovery(7) has it
 
 mv prod.issued prod.issued.old
 mv a/cluster.join a/cluster.join.old

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The procedures of kith-admission(7), each in a cluster that has a renewer, a delegate, a ticket
+"""The procedures of the manual, each in a cluster that has a renewer, a delegate, a ticket
 and a host that is off. No procedure may cost a host that it did not name."""
 
 import os
@@ -115,7 +115,7 @@ def changing_hosts():
     c.kith("revoke", "mute", *ROOT)
     check("a lost host is revoked", mute.process.wait(30) == 78)
     c.kith("forget", "off", "--everywhere")
-    c.is_whole("the procedures of kith-admission(7)")
+    c.is_whole("the procedures of the manual")
 
 
 def keys():

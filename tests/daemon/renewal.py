@@ -121,7 +121,7 @@ def expired():
 
 
 def expired_embedded():
-    """Follows "After an expiry" in kith-admission(7)."""
+    """Follows AFTER AN EXPIRY in kith-recovery(7)."""
     clock = Clock("all")
     first = found(clock, "a")
     former = first.kith("admit", "app", "--days", "2").stdout

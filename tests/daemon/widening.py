@@ -331,7 +331,7 @@ def over_ssh():
 
 
 def stolen_renewer():
-    """Follows "A stolen renewer" in kith-admission(7)."""
+    """Follows A STOLEN RENEWER in kith-recovery(7)."""
     c = Cluster()
     honest = [c.admit(name, *LIMITS, "--days", "3") for name in ("extended", "widened", "moved")]
     other = c.renewer("other")

@@ -28,12 +28,18 @@ SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
 PAGES = [SOURCE / "README.md",
          *(page for page in sorted(SOURCE.glob("man/*.[1-8]")) if page.name != "kith-operations.7")]
 DEFAULT_HOST = "web-1"
-SEEDS = {"a": "10.77.0.2", "b": "10.77.0.3", "web-1": "192.0.2.1"}  # as printed; each replay has its own
+# The seeds as printed; each replay has its own.
+SEEDS = {"a": "10.77.0.2", "b": "10.77.0.3", "web-1": "192.0.2.1", "web-2": "192.0.2.2"}
 PAGES_AT_ONCE = 6  # a page mostly waits for timers
 
 # A step is a pair of a host and a command. Steps create the state that a page assumes.
 CLUSTER = [("web-1", "kith init prod --zone a && systemctl start kithd")]
 ADMIN = [("admin", "mv ../web-1/prod.* .")]
+VIA = [("admin", "export KITH_VIA=root@web-1")]
+RENEWER = [("web-1", "kith authority renewer web-1 | kith renew --install -")]
+POOL = [("web-1", "kith authority pool app && kith renew --install app.pool"),
+        ("web-1", "kith ticket -a app.pool | ssh root@app-1 kith join -"),
+        ("app-1", "systemctl start kithd && kith wait ready")]
 AGENT = [("web-1", "umask 077; kith init prod && kith admit app >FILE")]
 WEB = [("web-1", "kith register web:8080 --tag v2")]
 WEB_2 = [("web-1", "kith register web:8081 --id second")]
@@ -59,12 +65,14 @@ SETUP = {
     + [("web-3", "systemctl kill -s KILL kithd"), ("web-1", "kith wait 'member web-3 failed'")],
     "kith-admission.7": CLUSTER + ADMIN,
     "kith-api.7": [("web-1", "printf '[http]\\nlisten = 127.0.0.1\\n' >/etc/kith/kith.conf")] + CLUSTER,
+    "kith-delegation.7": CLUSTER + member("db-1", "b") + ADMIN + VIA,
     "kith-dns.7": CLUSTER + WEB,
     "kith-experiments.7": [],
     "kith-failover.7": [("web-1", "printf '[failover.payments]\\ntry = pay\\n' >/etc/kith/kith.conf")]
     + CLUSTER,
     "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
     "kith-quickstart.7": [],
+    "kith-recovery.7": CLUSTER + member("web-2", "a") + member("db-2", "b") + RENEWER + POOL + ADMIN,
     "kith-scenario.5": [],
     "kith-serf.7": [],
     "kith-sim.1": [],
@@ -79,7 +87,7 @@ QUOTED_SETUP = {
     "kith join FILE --state": AGENT,
     "kith key add FILE --state": AGENT + [("web-1", "kith join FILE --state DIR && kith key new >FILE")],
     "kith services": CLUSTER + WEB,
-    "kith renew --auto": CLUSTER + [("web-1", "kith authority renewer | kith renew --install -")],
+    "kith renew --auto": CLUSTER + RENEWER,
 }
 # Events in the middle of a page.
 BEFORE = {
@@ -88,6 +96,11 @@ BEFORE = {
     "kith register ssh": [("b", "python3 -m http.server -b 127.0.0.1 22 &"),
                           ("b", "until : </dev/tcp/127.0.0.1/22; do sleep 0.1; done")],
     "kith query kernel": until("kith query kernel"),
+}
+# Commands that a page shows for web-1, and tells the reader to repeat for these hosts.
+REPEAT = {
+    "ssh root@web-1 .*conf.d/both.conf": ["web-2", "app-1"],
+    "kith admit web-1 .*--reissue": ["web-2"],
 }
 SKIP = {
     "sh contrib/quickstart": "installs packages",
@@ -217,6 +230,8 @@ class Replay:
             self.follow(host, command)
         else:
             self.execute(host, command)
+            for name in look_up(REPEAT, command, []):
+                self.execute(host, command.replace(DEFAULT_HOST, name))
 
     def run(self, hosts, place):
         if not self.commands:
