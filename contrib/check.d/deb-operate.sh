@@ -24,7 +24,13 @@ build_release() {
 }
 
 # example HOST COMMAND: runs one command of a page; an empty HOST means $here.
-example() { need "${1:-$here}: $(printf %s "$2" | tr -s '\n ' ' ')" on "${1:-$here}" "$2"; }
+# Each command gets a new shell, so admin's later examples repeat its last export.
+exported=:
+example() {
+	case $2 in export\ *) exported=${2%% &&*} ;; esac
+	case $1 in admin) script="$exported; $2" ;; *) script=$2 ;; esac
+	need "${1:-$here}: $(printf %s "$2" | tr -s '\n ' ' ')" on "${1:-$here}" "$script"
+}
 examples() { python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/$1" "$2"; }
 
 # follow PAGE SECTION [PATTERN]: runs the section's commands, or those that match.
@@ -98,6 +104,11 @@ need "a gets dig" on a 'apt-get install --no-install-recommends bind9-dnsutils'
 steps=$(examples ../README.md Install | sed 's/10\.77\.0\.2/192.0.2.21/; s/10\.77\.0\.3/192.0.2.22/; s/root@/ops@/')
 eval "$steps"
 check "its lookup finds b" on a 'dig @127.0.0.1 -p 5486 +short web.service.kith.internal | grep -x 192.0.2.22'
+exported=:
+check "neither host has a signing key" on admin '
+	for host in a b; do ssh $host sudo test ! -e /var/lib/kith-renew/renewer.authority; done'
+check "a repeated admission adds a renewer" on admin 'kith admit b --ssh ops@b --renewer
+	ssh b "sudo test -s /var/lib/kith-renew/renewer.authority && sudo systemctl start kith-renew"'
 check "root cannot log in" on admin 'not ssh root@b true'
 check "an admission needs sudo" on admin '
 	not kith admit b --ssh guest@b 2>log; grep "with sudo" log
@@ -138,10 +149,6 @@ done
 
 # ---- the rest of the checklist, and routine work
 
-for host in web-2 web-3; do
-	check "the renewer of $host runs" on "$host" '
-		test -s /var/lib/kith-renew/renewer.authority; systemctl start kith-renew'
-done
 need "a program listens on port 8080 of web-2, with IPv4 only" on web-2 'systemd-run python3 -c "
 import socket
 server = socket.create_server((\"\", 8080))
@@ -199,6 +206,9 @@ for host in web-2 web-3 web-4 web-7 db-1; do
 	check "$host is healthy, with five members" until_true on "$host" '
 		kith status; test "$(kith members --all --plain | wc -l)" = 5'
 done
+follow kith-operations.7 'RETIRING A HOST' 'kith leave\|kith wait'
+check "that host can return" on web-7 'kith leave --undo; systemctl start kithd'
+check "and is alive again" on web-2 'kith wait "member web-7 alive"'
 follow kith-operations.7 'RETIRING A HOST'
 follow kith-operations.7 BACKUPS
 
@@ -209,6 +219,9 @@ install_on web-6
 follow kith-operations.7 PROVISIONING
 follow kith-operations.7 PROVISIONING
 check "both hosts are members" on web-2 'kith wait "member web-5 alive"; kith wait "member web-6 alive"'
+for host in web-2 web-3; do
+	check "the pool of $host runs" on "$host" 'ls /var/lib/kith-renew/*.pool; systemctl start kith-renew'
+done
 check "web-5 was admitted once" on admin 'test "$(kith issued | grep -c web-5)" = 1'
 
 [ "$tap_failed" -eq 0 ] || diag "$(on web-2 'kith status; journalctl -u kithd -n 40' 2>&1)"
