@@ -77,4 +77,5 @@ EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py
 	%D%/compare_answers.py %D%/compare_consul.py %D%/compare_link.py %D%/long_link.py %D%/sites.py
 
 EXTRA_DIST += %D%/clients.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
-	%D%/datacenter.py %D%/examples.py %D%/long_upgrade.py %D%/long_upgrade_families.py %D%/terminal.py
+	%D%/datacenter.py %D%/examples.py %D%/long_upgrade.py %D%/long_upgrade_families.py %D%/terminal.py \
+	%D%/long_authority.py
