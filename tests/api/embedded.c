@@ -1,10 +1,20 @@
 /* SPDX-License-Identifier: ISC */
 /* embedded JOIN_FILE STATE_DIR [NAME]: a member that answers each query with its pick of "web".
- * It also trusts the keys in the variables AUTHORITY and AUTHORITY_2, and listens on LISTEN. */
+ * It also trusts the keys in the variables AUTHORITY and AUTHORITY_2, and listens on LISTEN.
+ * SIGUSR1 makes it close the agent. */
 #include <kith/agent.h>
 #include <kith/broadcast.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+static volatile sig_atomic_t is_closing;
+
+static void on_signal(int number)
+{
+	signal(number, on_signal);
+	is_closing = 1;
+}
 
 static void read_messages(struct kith_agent *a)
 {
@@ -35,6 +45,7 @@ int main(int argc, char **argv)
 
 	if (argc < 3)
 		return 2;
+	signal(SIGUSR1, on_signal);
 	config.join_file = argv[1];
 	config.state_dir = argv[2];
 	config.name = argv[3];
@@ -47,7 +58,7 @@ int main(int argc, char **argv)
 	}
 	kith_node_self(kith_agent_node(a), &self);
 	fprintf(stderr, "opened as %s\n", self.name);
-	while (kith_agent_next(a, -1, &e) >= 0)
+	while (!is_closing && kith_agent_next(a, -1, &e) >= 0)
 		if (e != NULL && e->kind == KITH_AGENT_MESSAGE)
 			read_messages(a);
 		else if (e != NULL)

@@ -96,7 +96,7 @@ class Site:
     def embed(self, keys=(), is_new=False):
         """Starts or restarts the embedded member."""
         if self.embedded_logs:
-            self.attempt("kill $!; wait $!", "embedded")
+            self.do("while kill -USR1 $!; do sleep 0.1; done", "embedded")
         if is_new:
             self.do("kith admit embedded --days 3650 >/lab/embedded/file && rm -rf /lab/embedded/state")
         trust = " ".join(f"{name}={key}" for name, key in zip(("AUTHORITY", "AUTHORITY_2"), keys))
