@@ -357,7 +357,7 @@ KITH_API KITH_MUST_USE int kith_node_release(struct kith_node *n, kith_us now,
  * KITH_ESTATE: the member has a newer one, or this node has not started, or has left; KITH_ECERT;
  * KITH_EEXPIRED; KITH_EREVOKED; KITH_EFULL: with the member's tags it fills more than a packet, so install
  * it there; KITH_ESCOPE: it is outside its issuer's scope, or that issuer may not replace the member's
- * certificate (kith-admission(7), REPLACING A CERTIFICATE); KITH_ENOMEM. */
+ * certificate (kith-protocol(7), Replacing a certificate); KITH_ENOMEM. */
 KITH_API KITH_MUST_USE int kith_node_renew(struct kith_node *n, kith_us now, struct kith_bytes certificate);
 /* Reports that the node's current certificate will survive a restart. Call it after kith_node_new(), and
  * after each KITH_EVENT_RENEWED once the certificate is on disk. The member record then confirms it. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * files/plan.h: decides what an offered ticket or identity file does to a host. It does no I/O and
- * no cryptography. OUTDATED FILES in kith-admission(7) states the rules.
+ * no cryptography. OUTDATED FILES in kith-delegation(7) states the rules.
  */
 #ifndef KITH_FILES_PLAN_H
 #define KITH_FILES_PLAN_H

@@ -199,9 +199,9 @@ check "an authority file likewise" refuses 2 "the path is too long"
 run key shred
 check "an unknown subcommand" refuses 2 "unknown subcommand 'shred'"
 run key add
-check "a missing argument" refuses 2 "key add: missing argument"
+check "a missing argument" refuses 2 "missing argument; usage: kith key add FILE"
 run key new 2.key
-check "an extra argument" refuses 2 "key new takes no argument"
+check "an extra argument" refuses 2 "unexpected argument '2.key'"
 run key passphrase prod.authority
 check "a new passphrase needs a terminal or a file" refuses 2 "use --new FILE"
 

@@ -280,7 +280,7 @@ def keys(first):
     out = host.follow(host.run("kith key new >new.key"), "kith key add", FILE="new.key")
     host.follow(host.follow(out, "kith key add --first", FILE="new.key"), "kith key drop", OLD=old)
     check("the next steps rotate the key", old not in host.run("kith key list"))
-    new = host.run("kith key add new.key -a prod.authority").split()[0]
+    new = host.run("kith key add new.key -a prod.authority").splitlines()[-1].split()[0]
     host.follow(host.run(f"kith key drop {new} -a prod.authority"), "kith key add", FILE="new.key")
     check("undo changes the same file", new in host.run("kith key list -a prod.authority"))
 

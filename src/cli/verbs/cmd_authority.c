@@ -328,8 +328,8 @@ static void warn_of_depth(struct kith_cli *c, const struct kith_authority_file *
 	if (left < 2)
 		fprintf(c->err,
 			"kith: warning: %s is delegation %d of at most %d in its chain, so %s\n"
-			"      Before you make it an heir, see REPLACING AN AUTHORITY in "
-			"kith-admission(7).\n",
+			"      Before you make it an heir, see HEIRS in "
+			"kith-delegation(7).\n",
 			f->path, f->vouching_count, KITH_VOUCHINGS_MAX,
 			left > 0 ? "its pools can create no ticket"
 				 : "it can create no renewer, ticket or heir");

@@ -397,12 +397,12 @@ static enum kith_exit judge_result(struct run *r)
 	kith_hex_write(r->chain->principal.b, sizeof(r->chain->principal.b), parent);
 	if (r->is_auto && !kith_vouch_is_accepted(&r->signer->known, &r->chain->principal))
 		return kith_cli_fail(r->c, KITH_EXIT_CONFIG, "outside_scope",
-				     "replace it with a new renewer; see kith-admission(7)",
+				     "replace it with a new renewer; see kith-delegation(7)",
 				     "kithd no longer trusts this renewer's parent, authority %s", parent);
 	if (r->stuck > 0)
 		return kith_cli_fail(
 			r->c, KITH_EXIT_CONFIG, "outside_scope",
-			"replace it with a new renewer; see kith-admission(7)",
+			"replace it with a new renewer; see kith-delegation(7)",
 			"%zu certificate%s cannot be extended: this authority's delegation ends on "
 			"%s",
 			r->stuck, r->stuck == 1 ? "" : "s",

@@ -31,7 +31,7 @@ uint32_t cluster_authority_add(struct cluster *c, const char *name, const char *
 /* The same with these flags (enum kith_vouch); without any it is a renewer. */
 uint32_t cluster_delegate(struct cluster *c, const char *name, const char *names, uint32_t under,
 			  uint8_t flags);
-/* Returns whether `by` may replace the certificate of host `who`, as kith-admission(7) states. */
+/* Returns whether `by` may replace the certificate of host `who`, as kith-protocol(7) states. */
 bool cluster_may_replace(const struct cluster *c, uint32_t by, uint32_t who);
 /* One with which such hosts admit themselves. */
 uint32_t cluster_ticket_add(struct cluster *c, const char *name, const char *names);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Checks the promises of kith-admission(7) for every combination of the plan's inputs. */
+/* Checks the promises of kith-delegation(7) for every combination of the plan's inputs. */
 #include "files/plan.h"
 #include "base/crc.h"
 #include "base/cur.h"

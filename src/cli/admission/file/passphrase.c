@@ -131,8 +131,8 @@ static enum kith_exit judge(struct kith_cli *c, int error, const char *path)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file", "copy the file again",
 				     "%s: its sealed-seed is damaged", path);
 	return kith_cli_fail(c, KITH_EXIT_CONFIG, "passphrase",
-			     "a lost passphrase cannot be recovered; see LOSING THE AUTHORITY in "
-			     "kith-admission(7)",
+			     "a lost passphrase cannot be recovered; see REPLACING AN AUTHORITY in "
+			     "kith-recovery(7)",
 			     "%s: wrong passphrase", path);
 }
 
