@@ -173,6 +173,10 @@ fuzz_programs += %D%/fuzz_kept
 tests_fuzz_fuzz_kept_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_kept.in
 
+fuzz_programs += %D%/fuzz_former_keys
+tests_fuzz_fuzz_former_keys_LDADD = libkith_files.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_former_keys.in
+
 fuzz_programs += %D%/fuzz_ini
 tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_ini.in
