@@ -9,13 +9,15 @@
 
 . "${top_srcdir:?}/contrib/dist/plant.sh"
 
-# Calls STEP NAME FILE SED-EXPRESSION for each check.
+# Calls STEP NAME FILES SED-EXPRESSION for each check. Where two back each other up, one edit removes both.
 for_checks() {
 	gate=src/cli/admission/signer/gate.c
+	chain=src/cli/admission/signer/chain.c
 	view=src/cli/admission/signer/signer.c
 	scope=src/cli/admission/signer/current_scope.c
 	"$1" retired-in-log $gate 's/!is_ended_in_log(s, id)/true/'
-	"$1" retired-in-cluster $gate 's/is_confirmed = is_ended_in_cluster(s, id)/is_confirmed = false/'
+	"$1" retired-in-cluster "$gate $chain" 's/= is_ended_in_cluster(s, id)/= false/; s/!d->is_retired;/true;/'
+	"$1" retired-unused $view '/^\tretire_unlisted(s);/d'
 	"$1" revoked-in-log $gate 's/is_ended_in_log(s, &id) ||//'
 	"$1" revoked-in-cluster $gate 's/|| kith_signer_is_revoked(s, &id, &issuer)//'
 	"$1" revoked-by-delegate $gate 's/if (present != NULL)/if (false)/'

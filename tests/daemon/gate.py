@@ -143,6 +143,7 @@ class History:
         s = self.delegation(*OFFLINE)
         s.is_frozen = True
         if is_retired:
+            self.delegation(*OFFLINE, parent=s)
             self.retire(s, s.parent)
 
     def short_delegation(self):

@@ -20,7 +20,6 @@ static bool is_ended_in_log(const struct kith_signer *s, const struct kith_mid *
 	return e != NULL && e->kind == KITH_SIGNED_ENDED;
 }
 
-/* kithd lists no key that was revoked before its first use. */
 static bool is_ended_in_cluster(const struct kith_signer *s, const struct kith_mid *id)
 {
 	return kith_reply_bool(kith_vouch_find(&s->known, id), "retired",
@@ -75,7 +74,7 @@ static enum kith_exit refuse_scope(struct kith_cli *c, const struct kith_signer 
 			     "%s has %s, so the cluster would refuse %s", s->file->path,
 			     kith_chain_is_above(&s->current, NULL, &s->current.own)
 				     ? "a scope or a parent that was narrowed"
-				     : "a parent that may no longer delegate",
+				     : "a parent that is retired or may no longer delegate",
 			     what);
 }
 

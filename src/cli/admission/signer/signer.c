@@ -41,10 +41,8 @@ static enum kith_exit read_revocations(struct kith_cli *c, struct kith_signer *s
 	struct kith_reply other = {.is_complete = false};
 	struct kith_value item;
 	struct kith_mid id;
-	enum kith_exit got;
+	enum kith_exit got = add_revocations(c, s, &s->chain.own, &s->known);
 
-	s->revocation_count = 0;
-	got = add_revocations(c, s, &s->chain.own, &s->known);
 	while (got == KITH_EXIT_YES && kith_value_next(&walk, &item)) {
 		if (!kith_vouch_read_id(item, "id", &id) || kith_same_id(&id, &s->chain.own) ||
 		    !kith_reply_bool(item, "revokes", false) ||
@@ -74,6 +72,14 @@ static void take_later_scopes(struct kith_signer *s)
 	}
 }
 
+/* kithd lists no key that was retired before its first use, but has that key's revocation. */
+static void retire_unlisted(struct kith_signer *s)
+{
+	for (struct kith_delegation *d = s->current.all; d < s->current.all + s->current.count; d++)
+		d->is_retired |= !d->is_anchor && kith_vouch_find(&s->known, &d->id).tree == NULL &&
+				 kith_signer_is_revoked(s, &d->id, &d->by);
+}
+
 enum kith_exit kith_signer_need_kithd(struct kith_cli *c, const struct kith_signer *s)
 {
 	if (s->known.is_complete)
@@ -98,7 +104,9 @@ enum kith_exit kith_signer_ask(struct kith_cli *c, struct kith_signer *s, bool n
 		return got;
 	s->current = s->chain;
 	take_later_scopes(s);
-	return read_revocations(c, s);
+	got = read_revocations(c, s);
+	retire_unlisted(s);
+	return got;
 }
 
 /* A pool's log can have millions of entries, but never the pool's end, since a pool cannot revoke.
