@@ -42,7 +42,8 @@ start e -o "cluster.seed=$(addr a)"
 until_true sees a alive e
 
 "$kith" -q admit e -a "$authority" >/dev/null # a spare identity
-for verb in revoke renew; do
+for verb in revoke renew "renew --file"; do
+	# shellcheck disable=SC2086 # a verb with its flag
 	try $verb e -a "$authority"
 	claim_exit "$verb takes no ticket's host for the log's host of that name" 1 "give the full id"
 done

@@ -221,8 +221,11 @@ static enum kith_exit find_anywhere(struct run *r, const char *name, struct kith
 		got = kith_signer_need_kithd(r->c, r->signer);
 	if (got == KITH_EXIT_YES)
 		got = kith_delivery_find(r->c, name, old);
-	if (got == KITH_EXIT_YES)
+	if (got == KITH_EXIT_YES) {
 		got = kith_signer_check_name(r->c, r->signer, name, old);
+		if (strcasecmp(old->cert.name, name) == 0)
+			return got;
+	}
 	if (got != KITH_EXIT_NO && got != KITH_EXIT_UNREACHABLE)
 		return got;
 	memset(&r->c->failure, 0, sizeof(r->c->failure));
