@@ -51,7 +51,7 @@ struct kith_idfile {
 	/* The date of the ticket that last gave keys and seeds, or 0. It is stored as a comment, because
 	 * earlier releases refuse an unknown key. */
 	uint32_t keys_issued_s;
-	struct kith_former_keys former; /* the keys that the signers of its tickets had replaced */
+	struct kith_former_keys former; /* the cluster keys that its signers had replaced */
 };
 
 /* Reads `text`; `file` names it in the report ("-" for standard input). All mistakes are reported,

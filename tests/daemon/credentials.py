@@ -275,6 +275,9 @@ def latecomers():
     newcomer.install(ticket("-a", "later.authority"), "-n", "newcomer")
     newcomer.install(ticket("-a", "stale", *OFFLINE))
     check("a later delegate's host knows the dropped key too", stored(newcomer, "cluster-key") == [key])
+    first.kith("key", "copy", "stale", "-a", "later.authority", *OFFLINE)
+    newcomer.install(ticket("-a", "later.authority", *OFFLINE))
+    check("    also after a backup has set that file back", stored(newcomer, "cluster-key") == [key])
 
     first.kith("authority", "pool", "app", *ROOT)
     late.install(ticket("-a", "app.pool"), "-n", "late")

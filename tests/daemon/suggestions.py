@@ -363,7 +363,7 @@ def leaving(first):
 
 
 def authorities(first):
-    first.follow(first.refused("kith authority vouch"), "kith authority vouch")
+    first.follow(first.refused("kith authority vouch Site_B"), "kith authority vouch")
     out = first.refused("kith authority vouch site-b --days 1 -a prod.authority")
     first.follow(out, "kith authority retire")
     listed = json.loads(first.run("kith authority list -j"))["authorities"]

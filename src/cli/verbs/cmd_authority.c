@@ -153,9 +153,7 @@ static const struct kith_vouching_line *last_of(const struct kith_authority_file
 static void endow(struct kith_authority_file *f, const struct kith_idfile *from)
 {
 	memcpy(f->cluster, from->cluster, sizeof(f->cluster));
-	memcpy(f->cluster_keys, from->cluster_keys, sizeof(f->cluster_keys));
-	f->cluster_key_count = from->cluster_key_count;
-	kith_former_keys_merge(&f->former, &from->former);
+	kith_admit_take_keys(f, from);
 	memcpy(f->seeds, from->seeds, sizeof(f->seeds));
 	f->seed_count = from->seed_count;
 	memcpy(f->anchors, from->authorities, sizeof(f->anchors));

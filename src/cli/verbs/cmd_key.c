@@ -405,9 +405,7 @@ static enum kith_exit copy(struct kith_cli *c, struct ring *k, const char *path)
 		return kith_cli_fail(c, KITH_EXIT_CONFIG, "bad_file",
 				     "name an authority file, a ticket or a member's cluster.join",
 				     "%s has no cluster key of %s", path, k->authority.cluster);
-	memcpy(k->keys, k->id.cluster_keys, sizeof(k->id.cluster_keys));
-	*k->count = k->id.cluster_key_count;
-	kith_former_keys_merge(&k->authority.former, &k->id.former);
+	kith_admit_take_keys(&k->authority, &k->id);
 	kith_key_id(k->keys[0], id);
 	got = kith_signer_ask(c, &signer, false);
 	if (got == KITH_EXIT_YES && kith_gate_check_keys(&unreported, &signer) != KITH_EXIT_YES)

@@ -96,6 +96,18 @@ enum kith_exit kith_admit_authority(struct kith_cli *c, const char *cluster,
 	return got;
 }
 
+/* A backup can set *f back to a former key. The later keys then must not count as replaced, or its
+ * tickets would take them from the hosts. */
+void kith_admit_take_keys(struct kith_authority_file *f, const struct kith_idfile *from)
+{
+	if (kith_key_is_former(&f->former, from->cluster_keys[0]) &&
+	    kith_idfile_key_place(from, f->cluster_keys[0]) != 0)
+		f->former.count = 0;
+	kith_former_keys_merge(&f->former, &from->former);
+	memcpy(f->cluster_keys, from->cluster_keys, sizeof(f->cluster_keys));
+	f->cluster_key_count = from->cluster_key_count;
+}
+
 enum kith_exit kith_admit_unlock(struct kith_cli *c, const struct kith_authority_file *authority,
 				 struct kith_identity *id)
 {

@@ -29,6 +29,8 @@ enum kith_exit kith_admit_identity(struct kith_cli *c, const uint8_t seed[KITH_K
 /* A new authority and cluster key for `cluster`, without seeds. */
 enum kith_exit kith_admit_authority(struct kith_cli *c, const char *cluster,
 				    struct kith_authority_file *f);
+/* Gives *f the cluster keys of another file. */
+void kith_admit_take_keys(struct kith_authority_file *f, const struct kith_idfile *from);
 /* The authority's key, to be wiped. */
 enum kith_exit kith_admit_unlock(struct kith_cli *c, const struct kith_authority_file *authority,
 				 struct kith_identity *id);
