@@ -58,6 +58,8 @@ ELSEWHERE = {
     "kith key rotate --grace 0": ("tests/daemon/rotation.py", '"--grace", "0"'),
     "kith key rotate --end-grace": ("tests/daemon/rotation.py", '"--end-grace"'),
     "kith key copy THIS.authority --authority OTHER": ("tests/daemon/rotation.py", '"copy", "prod.auth'),
+    "kith authority pool NAME": ("tests/daemon/rotation.py", '"authority", "pool"'),
+    "kith help %s SUBCOMMAND": ("tests/daemon/slips.py", '"help", name, sub'),
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),
@@ -333,6 +335,8 @@ def reinstall(first):
     old = admitted(first, "db-1", "old")
     first.sees("db-1", "alive")
     old_id = first.why("db-1")["member"]["id"]
+    first.run("kith renew --all --days 3650")
+    first.run("kith renew db-1 --days 3650 --file >db-1.join")
     first.run("kith renew db-1 --file >db-1.join")
     old.kill()
     admitted(first, "db-1")

@@ -16,6 +16,8 @@
 
 #include <string.h>
 
+enum { ANSWER_MS = 5000 };
+
 static const struct kith_flag kith_admit_flags[] = {
 	{"ssh", 0, "LOGIN", "set the host up over ssh, and wait until it is ready"},
 	{"renewer", 0, NULL, "with --ssh, also install a renewer there"},
@@ -78,20 +80,32 @@ static void tell(struct kith_cli *c, const struct kith_idfile *f)
 		     f->name, f->name);
 }
 
+static void warn_unchecked(struct kith_cli *c, const char *reason)
+{
+	struct kith_cli loud = {.err = c->err};
+
+	kith_cli_say(&loud, "kith: warning: the cluster key is unchecked, and so are revocations: %s", reason);
+}
+
 /* This verb needs no daemon, so the login of KITH_VIA asks no question and may fail. */
 static enum kith_exit open_signer(struct kith_cli *c, const struct kith_args *a, struct kith_signer *s)
 {
 	struct kith_cli member = *c;
 	struct kith_ssh ssh;
 
+	if (!c->timeout_given)
+		member.timeout_ms = ANSWER_MS;
 	if (kith_ssh_open_default(&member, a, &ssh) != KITH_EXIT_YES) {
-		kith_cli_say(c, "warning: the cluster key is unchecked, and so are revocations: %s",
-			     member.failure.message);
+		warn_unchecked(c, member.failure.message);
 		kith_ssh_close(&member);
 		member = *c;
 	}
 	if (kith_signer_open(&member, s, false) != KITH_EXIT_YES)
 		c->failure = member.failure;
+	/* With --ssh, the member may be the first host, and a peer's handshake is the check. */
+	else if (member.via != NULL && !kith_args_has(a, "ssh") && !kith_signer_reaches_cluster(s))
+		warn_unchecked(c, s->known.is_complete ? "the kithd of KITH_VIA does not know this authority"
+						       : s->silence.message);
 	kith_ssh_close(&member);
 	return c->failure.exit;
 }

@@ -214,6 +214,8 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 		     m != NULL ? "then for each other host" : "Next, for each host, starting with a seed",
 		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
 	kith_cli_say(c, "Such a certificate lasts ten years, so revoke a host when you discard it.");
+	if (m != NULL && m->days == KITH_ADMIT_DAYS_ANY)
+		kith_cli_say(c, "This host's lasts about a year. Once kithd runs: kith renew --all --days 3650");
 	return KITH_EXIT_YES;
 }
 

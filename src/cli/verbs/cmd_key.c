@@ -43,7 +43,7 @@ static const struct kith_subcommand subcommands[] = {
 	 "Replaces the cluster key on all members and in the authority file. Repeat the\n"
 	 "command after a failure. Older tickets and pools admit hosts only during the\n"
 	 "grace period, so let --grace outlast them."},
-	{"new", "", 0, 0, "", "grace end-grace", "Prints a new cluster key, for kith key add."},
+	{"new", "", 0, 0, "", "grace end-grace", "Prints a new cluster key, for kith key add FILE."},
 	{"list", "", 0, 0, "authority state", "grace end-grace",
 	 "Lists the cluster keys that this host accepts. The first key sends."},
 	{"add", "FILE", 1, 1, "first authority state", "grace end-grace",
@@ -449,6 +449,16 @@ static enum kith_exit passphrase(struct kith_cli *c, const char *path, const cha
 	return got;
 }
 
+static enum kith_exit confirm(struct kith_cli *c, enum kith_exit got)
+{
+	struct kith_answer an;
+
+	if (got != KITH_EXIT_YES || !c->json)
+		return got;
+	kith_answer_init(&an, true);
+	return kith_answer_print(&an, c);
+}
+
 static bool is_rotation(const struct kith_args *a)
 {
 	return a->operand_count > 0 && strcmp(a->operands[0], "rotate") == 0;
@@ -478,7 +488,7 @@ static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a
 	if (strcmp(word, "new") == 0)
 		return make(c);
 	if (is_passphrase)
-		return passphrase(c, what, kith_args_get(a, "new"));
+		return confirm(c, passphrase(c, what, kith_args_get(a, "new")));
 	if (!is_copy && kith_args_has(a, "authority"))
 		kith_args_ignore(c, a, "state", "the keys of an authority file");
 	if (what != NULL && kith_args_has(a, "authority"))
@@ -493,7 +503,7 @@ static enum kith_exit kith_cmd_key(struct kith_cli *c, const struct kith_args *a
 	kith_authority_unlock(&lock);
 	kith_credentials_close(&k.stored);
 	kith_wipe(&k, sizeof(k));
-	return got;
+	return what != NULL ? confirm(c, got) : got;
 }
 
 const struct kith_verb kith_verb_key = {

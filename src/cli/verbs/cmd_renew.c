@@ -189,7 +189,8 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 	renewed = kith_admit_certificate(&s->file);
 	s->widened = kith_limits_warn(r->c, old->cert.name, kith_limits_of_host(&old->cert),
 				      kith_limits_of_host(&renewed));
-	explain_date(r, &old->cert, renewed.not_after);
+	if (!kith_admit_warn_shorter(r->c, &s->what, old->cert.not_after))
+		explain_date(r, &old->cert, renewed.not_after);
 	if (s->leaves_ticket)
 		kith_vouch_warn_leaves_ticket(r->c, old->cert.name, old->cert.identity, old->issuer);
 	return got;
@@ -373,7 +374,10 @@ static enum kith_exit renew_members(struct run *r)
 	enum kith_exit got = r->is_all ? kith_delivery_list(r->c, false, &r->listed) : KITH_EXIT_YES;
 	const size_t room = (size_t)r->a->operand_count + r->listed.count;
 
-	if (r->listed.is_partial && !r->is_auto)
+	if (got == KITH_EXIT_YES && r->is_all && !kith_signer_reaches_cluster(r->signer))
+		got = kith_cli_fail(r->c, KITH_EXIT_CONFIG, "authority", "check --authority and KITH_VIA",
+				    "kithd does not know the authority of %s", r->signer->file->path);
+	else if (r->listed.is_partial && !r->is_auto)
 		got = kith_delivery_refuse_partial(r->c);
 	if (got == KITH_EXIT_YES)
 		got = complete_view(r);
@@ -572,8 +576,8 @@ const struct kith_verb kith_verb_renew = {
 		"To have a member renew the others from a timer, with --auto:\n"
 		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
 		"For an unreachable or expired member, copy a file instead:\n"
-		"  kith renew db-1 --file | ssh root@db-1 'systemctl stop kithd\n"
-		"    kith join - && systemctl start kithd'",
+		"  kith renew db-1 --days 3650 --file | ssh root@db-1 'systemctl stop kithd\n"
+		"    kith join -; systemctl start kithd'",
 	.flags = kith_renew_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_MEMBERS,

@@ -41,7 +41,7 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 
 	if (ttl != NULL && (!kith_duration_parse(ttl, &ms) || ms < 60 * 1000))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-				     "--ttl: '%s' is not a duration of 1m or more: use 30m, 2h or 7d", ttl);
+				     "--ttl: '%s' is not a duration from 1m to 3650d: use 30m, 2h or 7d", ttl);
 	if (kith_args_has(a, "max") && kith_vouch_is_pool_file(authority))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "set it with kith authority pool NAME --max N",
 				     "--max: the tickets of a pool share the pool's limit");

@@ -2,6 +2,7 @@
 #include "cli/admission/ssh/remote.h"
 
 #include "base/text.h"
+#include "cli/admission/file/admit_io.h"
 #include "cli/admission/file/vouch.h"
 #include "cli/admission/renewer_new.h"
 #include "cli/admission/signer/former_scope.h"
@@ -220,6 +221,8 @@ static enum kith_exit install_certificate(struct admission *x)
 	if (got != KITH_EXIT_YES)
 		return got;
 	new = kith_admit_certificate(&x->file);
+	if (x->host.len > 0)
+		(void)kith_admit_warn_shorter(x->c, x->m, old->not_after);
 	x->widened = kith_former_warn_host(x->c, &x->signer->log, &x->file);
 	if (x->host.len > 0 &&
 	    (kith_limits_widened(kith_limits_of_host(old), kith_limits_of_host(&new)) &
