@@ -8,11 +8,7 @@
 #include "cli/admission/renewer.h"
 #include "cli/rpc/ask.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <fnmatch.h>
 #include <libgen.h>
-#include <stdlib.h>
 #include <strings.h>
 #include <time.h>
 
@@ -62,10 +58,12 @@ static void search_log(struct search *s, const struct kith_signed *log, const ch
 }
 
 /* A log does not name its author, so this tries each pool below the signer. */
-static enum kith_exit search_pool_log(struct search *s, struct kith_authority_file *file)
+static enum kith_exit search_pool_log(struct kith_cli *c, void *ctx,
+				      struct kith_authority_file *file)
 {
+	struct search *s = ctx;
 	const struct kith_chain *chain = &s->signer->chain;
-	struct kith_cli quiet = *s->c;
+	struct kith_cli quiet = *c;
 
 	quiet.quiet = true;
 	for (size_t i = 0; i < chain->count && quiet.failure.exit == KITH_EXIT_YES; i++) {
@@ -81,37 +79,14 @@ static enum kith_exit search_pool_log(struct search *s, struct kith_authority_fi
 			search_log(s, &log, "a pool's signing log");
 		kith_signed_fini(&log);
 	}
-	s->c->failure = quiet.failure;
+	c->failure = quiet.failure;
 	return quiet.failure.exit;
 }
 
-static int is_pool_log(const struct dirent *entry)
+static enum kith_exit search_directory(struct search *s, const char *directory)
 {
-	return fnmatch("*.pool.issued", entry->d_name, 0) == 0;
-}
-
-static enum kith_exit search_directory(struct search *s, const char *cluster, const char *directory)
-{
-	struct kith_authority_file file = {.is_sealed = true};
-	struct dirent **entries = NULL;
-	const int count = scandir(directory, &entries, is_pool_log, alphasort);
-	enum kith_exit got = KITH_EXIT_YES;
-
-	if (count < 0 && errno != ENOENT && errno != ENOTDIR && errno != EACCES)
-		return kith_cli_fail_errno(s->c, errno, "repeat the command", "cannot list %s",
-					   directory);
-	snprintf(file.cluster, sizeof(file.cluster), "%s", cluster);
-	for (int i = 0; i < count; i++) {
-		const char *name = entries[i]->d_name;
-
-		if (got == KITH_EXIT_YES &&
-		    snprintf(file.path, sizeof(file.path), "%s/%.*s", directory,
-			     (int)(strrchr(name, '.') - name), name) < KITH_PATH_MAX)
-			got = search_pool_log(s, &file);
-		free(entries[i]);
-	}
-	free(entries);
-	return got;
+	return kith_signed_each(s->c, s->signer->file->cluster, directory, "*.pool.issued",
+				search_pool_log, s);
 }
 
 static void search_history(struct search *s)
@@ -161,9 +136,9 @@ enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_signer *sign
 	memset(&c->failure, 0, sizeof(c->failure));
 	search_log(&s, &signer->log, "the signing log");
 	(void)kith_issued_path(signer->file, path);
-	got = search_directory(&s, signer->file->cluster, dirname(path));
+	got = search_directory(&s, dirname(path));
 	if (got == KITH_EXIT_YES && kith_renewer_directory(c, path))
-		got = search_directory(&s, signer->file->cluster, path);
+		got = search_directory(&s, path);
 	if (got != KITH_EXIT_YES)
 		return got;
 	*is_logged = s.count > 0;

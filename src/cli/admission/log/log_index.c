@@ -5,7 +5,9 @@
 #include "base/text.h"
 #include "cli/admission/log/issued.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -131,6 +133,31 @@ enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_auth
 	}
 	log->count = kept;
 	return KITH_EXIT_YES;
+}
+
+enum kith_exit kith_signed_each(struct kith_cli *c, const char *cluster, const char *directory,
+				const char *pattern, kith_signed_f visit, void *ctx)
+{
+	struct kith_authority_file file = {.is_sealed = true};
+	struct dirent **entries = NULL;
+	const int count = scandir(directory, &entries, NULL, alphasort);
+	enum kith_exit got = KITH_EXIT_YES;
+
+	if (count < 0 && errno != ENOENT && errno != ENOTDIR && errno != EACCES)
+		return kith_cli_fail_errno(c, errno, "repeat the command", "cannot list %s",
+					   directory);
+	snprintf(file.cluster, sizeof(file.cluster), "%s", cluster);
+	for (int i = 0; i < count; i++) {
+		const char *name = entries[i]->d_name;
+
+		if (got == KITH_EXIT_YES && fnmatch(pattern, name, 0) == 0 &&
+		    snprintf(file.path, sizeof(file.path), "%s/%.*s.authority", directory,
+			     (int)(strrchr(name, '.') - name), name) < KITH_PATH_MAX)
+			got = visit(c, ctx, &file);
+		free(entries[i]);
+	}
+	free(entries);
+	return got;
 }
 
 void kith_signed_fini(struct kith_signed *log)

@@ -43,6 +43,13 @@ enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_
 enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_authority_file *file,
 				      const struct kith_mid *hosts, size_t count,
 				      struct kith_signed *log);
+/* Calls `visit` for each log of the directory that matches the pattern, until that fails. A log
+ * does not name its author, so `visit` sets file->public_key before it reads. A missing directory
+ * is empty. */
+typedef enum kith_exit (*kith_signed_f)(struct kith_cli *c, void *ctx,
+					struct kith_authority_file *file);
+enum kith_exit kith_signed_each(struct kith_cli *c, const char *cluster, const char *directory,
+				const char *pattern, kith_signed_f visit, void *ctx);
 void kith_signed_fini(struct kith_signed *log);
 /* Returns NULL if the log has no entry for the id. */
 const struct kith_signed_entry *kith_signed_find(const struct kith_signed *log,

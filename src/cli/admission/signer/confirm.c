@@ -6,7 +6,6 @@
 #include "cli/admission/file/vouch.h"
 #include "cli/admission/log/issued.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <libgen.h>
 #include <stdlib.h>
@@ -28,11 +27,15 @@ static const char cure[] =
 /* --- the other logs -------------------------------------------------------------------------- */
 
 /* A log does not name its author, so this tries each key that can have renewers. */
-static enum kith_exit read_other(struct kith_cli *c, struct kith_confirm *x,
-				 struct kith_authority_file *file)
+static enum kith_exit read_other(struct kith_cli *c, void *ctx, struct kith_authority_file *file)
 {
+	char own[KITH_ISSUED_PATH_MAX], path[KITH_ISSUED_PATH_MAX];
+	struct kith_confirm *x = ctx;
 	struct kith_cli unreported = *c;
 
+	if (kith_issued_path(x->signer->file, own) && kith_issued_path(file, path) &&
+	    strcmp(own, path) == 0)
+		return KITH_EXIT_YES;
 	unreported.quiet = true;
 	for (size_t i = 0; i < x->signer->chain.count; i++) {
 		const struct kith_delegation *d = &x->signer->chain.all[i];
@@ -57,39 +60,14 @@ static enum kith_exit read_other(struct kith_cli *c, struct kith_confirm *x,
 	return KITH_EXIT_YES;
 }
 
-static int is_log(const struct dirent *entry)
-{
-	const char *suffix = strrchr(entry->d_name, '.');
-
-	return suffix != NULL && strcmp(suffix, ".issued") == 0;
-}
-
 static enum kith_exit read_others(struct kith_cli *c, struct kith_confirm *x)
 {
-	char own[KITH_ISSUED_PATH_MAX], copy[KITH_ISSUED_PATH_MAX];
-	struct kith_authority_file file = {.is_sealed = true};
-	enum kith_exit got = KITH_EXIT_YES;
-	struct dirent **entries = NULL;
-	const char *directory;
-	int count;
+	char own[KITH_ISSUED_PATH_MAX];
+	enum kith_exit got;
 
 	(void)kith_issued_path(x->signer->file, own);
-	directory = dirname(memcpy(copy, own, sizeof(copy)));
-	memcpy(file.cluster, x->signer->file->cluster, sizeof(file.cluster));
-	count = scandir(directory, &entries, is_log, alphasort);
-	if (count < 0 && errno != EACCES)
-		got = kith_cli_fail_errno(c, errno, "repeat the command", "cannot list %s",
-					  directory);
-	for (int i = 0; i < count; i++) {
-		const char *name = entries[i]->d_name;
-		const int len = snprintf(file.path, sizeof(file.path), "%s/%.*s.authority",
-					 directory, (int)(strrchr(name, '.') - name), name);
-
-		if (got == KITH_EXIT_YES && len < KITH_PATH_MAX && strcmp(name, basename(own)) != 0)
-			got = read_other(c, x, &file);
-		free(entries[i]);
-	}
-	free(entries);
+	got = kith_signed_each(c, x->signer->file->cluster, dirname(own), "*.issued", read_other,
+			       x);
 	x->has_read_others = got == KITH_EXIT_YES;
 	return got;
 }
