@@ -33,6 +33,7 @@ CLAIMS = {
     "complete": "no command refuses what the node accepts",
     "current": "a file with the current key is never refused within the current scope",
     "log": "without a kithd, a command refuses just what its log has ended",
+    "file": "a host outside the scope of the file itself gives the exit code 78",
     "silent": "a refused command gives no key away, and logs nothing",
     "revoker": "only an authority in force reports a revocation",
     "secret": "a revoked host gets no key from any authority",
@@ -256,7 +257,7 @@ class Offer:
 
     def run(self, *words):
         done = self.h.kith(*words, *self.flags, code=None)
-        self.said = done.stderr
+        self.said, self.code = done.stderr, done.returncode
         assert done.returncode in (0, 1, 6, 78), done.stderr
         return done.stdout or None
 
@@ -336,6 +337,8 @@ class Offer:
             self.expect("sound", h.accepts(informed, state))
         if informed is None and verb != self.admit_over_ssh:
             blind = self.sign(verb, needs_log, False)
+            if blind is None and verb == self.admit_most:
+                self.expect("file", self.code == 78)
             if blind is not None and not is_logged_end:
                 self.expect("complete", not h.accepts(blind, state), context)
             logged = self.sign(verb, True, False)

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* cli/admission/lost_host.h: finds a lost host in the signing log, and lists the secrets that it
- * held.
- */
+/* cli/admission/lost_host.h: finds a lost host in the signing logs, and lists its secrets. */
 #ifndef KITH_CLI_LOST_HOST_H
 #define KITH_CLI_LOST_HOST_H
 

@@ -85,7 +85,7 @@
 	X(RELOAD_FAILED, "reload_failed", FAULT, "")                                               \
 	X(RENEWAL_OVERDUE, "renewal_overdue", FAULT, "on a renewer's host: kith renew --auto")     \
 	X(RENEWER_MISSING, "renewer_missing", NOTE,                                                \
-	  "install a renewer of the authority that admitted it; see kith-delegation(7)")            \
+	  "install a renewer of the authority that admitted it; see kith-delegation(7)")           \
 	X(RESTART_NEEDED, "restart_needed", NOTE, "kith config check && systemctl restart kithd")  \
 	X(ROTATION_UNFINISHED, "rotation_unfinished", NOTE,                                        \
 	  "if the command has ended, repeat it with the same options: kith key rotate")            \

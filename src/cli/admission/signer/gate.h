@@ -3,7 +3,7 @@
  * cli/admission/signer/gate.h: signs certificates, delegations and revocations, and enters them in
  * the signing log. Before each signature, the gate checks in the signer's view that:
  *
- * - the signer and its path are in force, and the host or key is not revoked;
+ * - the signer and its path are in force, and the host is not revoked;
  * - the scope and the dates fit the file (else CONFIG) and the cluster's delegations;
  * - kithd accepts the cluster key, if the result gives that key away.
  *

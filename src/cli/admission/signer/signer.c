@@ -109,8 +109,7 @@ enum kith_exit kith_signer_ask(struct kith_cli *c, struct kith_signer *s, bool n
 	return got;
 }
 
-/* A pool's log can have millions of entries, but never the pool's end, since a pool cannot revoke.
- */
+/* A pool cannot revoke, so its log, which can be very long, never has the pool's end. */
 static bool needs_log(const struct kith_signer *s)
 {
 	if (s->only == &kith_signer_no_host && s->chain.is_pool)

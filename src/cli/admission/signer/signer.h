@@ -34,8 +34,7 @@ extern const struct kith_admit kith_signer_no_host;
 
 /* Succeeds without a kithd, unless it `needs_kithd`. Close *s even after a failure. */
 enum kith_exit kith_signer_open(struct kith_cli *c, struct kith_signer *s, bool needs_kithd);
-/* Replaces kithd's part of the view, after a change or from another kithd. The revocations add up.
- */
+/* Replaces kithd's part of the view, but keeps the known revocations. */
 enum kith_exit kith_signer_ask(struct kith_cli *c, struct kith_signer *s, bool needs_kithd);
 /* Records why no kithd has answered, if none has. */
 enum kith_exit kith_signer_need_kithd(struct kith_cli *c, const struct kith_signer *s);
