@@ -297,9 +297,13 @@ enum kith_exit kith_gate_delegate(struct kith_cli *c, const struct kith_signer *
 {
 	const bool gives_keys = !g->is_inherited && g->scope->flags != 0; /* a renewer gets none */
 	struct kith_vouching fitted = *g->scope;
-	const bool fits = g->is_inherited || kith_current_scope_fit(s, true, &fitted);
 	enum kith_exit got = kith_gate_check_retired(c, s, &s->current.own);
+	bool fits;
 
+	/* An existing key keeps its former names, which another parent may allow. */
+	if (fitted.flags != KITH_VOUCH_TICKET)
+		memcpy(fitted.name, "*", sizeof("*"));
+	fits = g->is_inherited || kith_current_scope_fit(s, true, &fitted);
 	if (got == KITH_EXIT_YES && (!fits || s->file->vouching_count == KITH_VOUCHINGS_MAX))
 		got = refuse_delegation(c, s, fitted);
 	if (got == KITH_EXIT_YES && !g->is_inherited)
