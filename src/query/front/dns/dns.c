@@ -12,6 +12,7 @@ enum { TCP_ANSWER_MAX = 65000 };
 
 struct kith_dns {
 	struct kith_dns_answer a;
+	struct kith_dns_question question; /* outlives the answer, because kith_dns_last() points into it */
 	struct kith_dns_counters counters;
 	uint8_t upstream[KITH_DNS_UPSTREAM_MAX];
 };
@@ -156,8 +157,8 @@ static enum kith_dns_outcome respond(struct kith_dns *dns, struct kith_dns_clien
 {
 	const enum kith_dns_transport transport = client.transport;
 	struct kith_dns_writer *w = &dns->a.w;
-	struct kith_dns_question q;
-	int read = kith_dns_question_read(&q, query.p, query.len);
+	struct kith_dns_question *q = &dns->question;
+	int read = kith_dns_question_read(q, query.p, query.len);
 	unsigned rcode = KITH_DNS_NOERROR;
 
 	*message = (struct kith_bytes){NULL, 0};
@@ -167,25 +168,25 @@ static enum kith_dns_outcome respond(struct kith_dns *dns, struct kith_dns_clien
 		dns->counters.ignored++;
 		return KITH_DNS_ANSWERED;
 	}
-	q.recursion_available = client.may_forward;
+	q->recursion_available = client.may_forward;
 	dns->a.unix_s = (uint32_t)(t.unix_ms / 1000);
-	kith_dns_begin(w, &q, limit_of(dns, transport, &q));
+	kith_dns_begin(w, q, limit_of(dns, transport, q));
 	if (read != 0)
 		rcode = (unsigned)read;
 	else if (transport == KITH_DNS_UDP_LIMITED)
 		w->is_cut = true;
 	else
-		rcode = find(dns, t.now, &q);
+		rcode = find(dns, t.now, q);
 	if (may_defer && dns->a.has_pending_host)
 		return KITH_DNS_DEFERRED;
 	if (rcode == KITH_DNS_SERVFAIL || rcode == KITH_DNS_REFUSED)
-		kith_dns_begin(w, &q, limit_of(dns, transport, &q)); /* nothing that was half written */
-	if (read == 0 && rcode == KITH_DNS_REFUSED && client.may_forward && q.recursion_desired) {
-		if (!is_searched(dns, &q)) {
+		kith_dns_begin(w, q, limit_of(dns, transport, q)); /* nothing that was half written */
+	if (read == 0 && rcode == KITH_DNS_REFUSED && client.may_forward && q->recursion_desired) {
+		if (!is_searched(dns, q)) {
 			count(dns, transport, KITH_DNS_NOERROR);
 			dns->counters.forwarded++;
-			*message = kith_dns_upstream_query(dns->upstream, &q,
-							   (uint16_t)limit_of(dns, KITH_DNS_UDP, &q));
+			*message = kith_dns_upstream_query(dns->upstream, q,
+							   (uint16_t)limit_of(dns, KITH_DNS_UDP, q));
 			return KITH_DNS_FORWARD;
 		}
 		rcode = KITH_DNS_NXDOMAIN;
@@ -193,7 +194,7 @@ static enum kith_dns_outcome respond(struct kith_dns *dns, struct kith_dns_clien
 	count(dns, transport, rcode);
 	w->is_cut &= transport != KITH_DNS_TCP; /* the flag asks for a retry over TCP */
 	/* A rate-limited answer needs AA too: without it, glibc discards an empty answer. */
-	*message = kith_dns_end(w, &q, rcode, rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN,
+	*message = kith_dns_end(w, q, rcode, rcode == KITH_DNS_NOERROR || rcode == KITH_DNS_NXDOMAIN,
 				dns->a.set.udp_limit);
 	return KITH_DNS_ANSWERED;
 }
