@@ -6,7 +6,7 @@
 #			how soon after its start, on this machine; needs dnsperf and wrk, and root or user
 #			namespaces
 
-EXTRA_DIST += %D%/builds.py
+EXTRA_DIST += %D%/answers.py %D%/builds.py
 EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/measure.py %D%/rates.py %D%/register.py \
 	%D%/followers.py %D%/sizing.py %D%/watch.py
 .PHONY: bench
@@ -29,6 +29,10 @@ EXTRA_PROGRAMS += %D%/bench_watch
 tests_bench_bench_watch_LDADD = $(churn_ldadd)
 EXTRA_PROGRAMS += %D%/bench_pick
 tests_bench_bench_pick_LDADD = libkith_agent.la $(churn_ldadd) $(PTHREAD_LIBS)
+if HAVE_DNS
+EXTRA_PROGRAMS += %D%/bench_answers
+tests_bench_bench_answers_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
+endif
 endif
 
 EXTRA_PROGRAMS += %D%/bench_echo

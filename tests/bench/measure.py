@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Starts daemons on loopback and reads their costs, for rates.py and sizing.py."""
+"""Starts daemons on loopback and reads their costs, for the benchmarks in this folder."""
 
 import http.client
 import json
@@ -11,7 +11,7 @@ import socket
 import subprocess
 import sys
 import time
-from typing import Any, Callable, Union
+from typing import Any, Callable, Sequence, Union
 
 BUILD = pathlib.Path(os.environ.get("top_builddir", ".")).resolve()
 LIBS = BUILD / ".libs"  # libtool's wrapper takes longer to start than kithd
@@ -44,10 +44,10 @@ class Kithd:
         self.name, self.address, self.state = name, address, directory / name
         self.http_socket = self.state / "kith.sock.http"
 
-    def start(self, settings: str = "") -> Process:
+    def start(self, settings: str = "", command: Sequence[str] = (str(LIBS / "kithd"),)) -> Process:
         conf = self.state.with_suffix(".conf")
         conf.write_text(f"[network]\nlisten = {self.address}\n{settings}")
-        return Process([str(LIBS / "kithd"), "-c", str(conf), "--state", str(self.state),
+        return Process([*command, "-c", str(conf), "--state", str(self.state),
                         "--socket", str(self.state / "kith.sock")], self.state.with_suffix(".log"))
 
     def counters(self) -> dict[str, int]:

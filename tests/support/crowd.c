@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive]]
+ * crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive [NAME]]]
  *
  * Writes into the state directory of a kithd that is not running what it would have kept of a cluster with
  * so many members, m1, m2, ..., who offer so many services, s1 to s1000 in turn. Each is a node of its own
@@ -11,6 +11,7 @@
  * With a port they do not end but live on in this process, at 127.1.X.Y:PORT each, and it says "ready":
  * they probe and answer as any others do, but seldom, and by UDP alone, so that a thousand find room on a
  * part of one core. Passive ones only answer, and do not know each other, so that ten thousand fit.
+ * With a NAME, each member also offers a service of that name.
  */
 #include "core/node/share.h"
 #include "files/authority.h"
@@ -40,6 +41,7 @@ static struct {
 	struct kith_pool *pool;
 	uint16_t port;
 	bool is_passive;
+	const char *common; /* the service that every member offers, or NULL */
 } crowd;
 
 static void need(bool is_true, const char *what)
@@ -114,6 +116,8 @@ static void offer(struct member *m, uint32_t k)
 static void begin_member(struct member *m, uint32_t i, uint32_t members, uint32_t services)
 {
 	struct kith_certificate cert = {.rights = KITH_RIGHT_SERVICE, .roles = "*"};
+	const struct kith_service_def common = {
+		.name = crowd.common, .id = crowd.common, .port = 80, .weight = 1};
 	uint8_t bytes[KITH_CERTIFICATE_MAX];
 	struct kith_config c;
 	size_t len = sizeof bytes;
@@ -134,6 +138,8 @@ static void begin_member(struct member *m, uint32_t i, uint32_t members, uint32_
 	for (k = 0; k < services; k++)
 		if ((k + k / NAMES) % members == i - 1) /* those of one name are at different ones */
 			offer(m, k);
+	if (common.name != NULL)
+		need(kith_node_service_put(m->node, kith_clock_now(), &common) == 0, "a service");
 	drain(m);
 }
 
@@ -280,9 +286,10 @@ int main(int argc, char **argv)
 	struct member host, *all = NULL;
 	uint32_t members, services;
 
-	crowd.is_passive = argc == 7 && strcmp(argv[6], "passive") == 0;
+	crowd.is_passive = (argc == 7 || argc == 8) && strcmp(argv[6], "passive") == 0;
+	crowd.common = argc == 8 ? argv[7] : NULL;
 	need(argc == 5 || argc == 6 || crowd.is_passive,
-	     "usage: crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive]]");
+	     "usage: crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive [NAME]]]");
 	members = (uint32_t)strtoul(argv[3], NULL, 10);
 	services = (uint32_t)strtoul(argv[4], NULL, 10);
 	crowd.port = argc >= 6 ? (uint16_t)strtoul(argv[5], NULL, 10) : USUAL_PORT;
