@@ -2,8 +2,12 @@
 #include "query/front/http/http_cache.h"
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "query/codec/digest.h"
 
 #include <string.h>
+
+/* This much of a key includes its index. Two keys with one digest only admit a body early. */
+enum { KEY_HEAD = 64 };
 
 struct entry {
 	struct kith_ranked by_key;
@@ -59,12 +63,26 @@ struct kith_bytes kith_http_cache_get(struct kith_http_cache *c, kith_us now, st
 	return (struct kith_bytes){e->bytes + e->key_len, e->body_len};
 }
 
+static bool admits(struct kith_http_cache *c, struct kith_bytes key, size_t size)
+{
+	uint64_t digest;
+
+	if (size <= KITH_HTTP_CACHE_LARGE_BYTES || size > KITH_HTTP_CACHE_ENTRY_BYTES)
+		return size <= KITH_HTTP_CACHE_LARGE_BYTES;
+	key.len = key.len < KEY_HEAD ? key.len : KEY_HEAD;
+	digest = kith_digest_bytes(size, key);
+	for (size_t i = 0; i < KITH_HTTP_CACHE_LARGE_MAX; i++)
+		if (c->declined[i] == digest)
+			return true;
+	c->declined[c->declined_count++ % KITH_HTTP_CACHE_LARGE_MAX] = digest;
+	return false;
+}
+
 void kith_http_cache_put(struct kith_http_cache *c, kith_us now, struct kith_bytes key,
 			 struct kith_bytes body)
 {
 	const size_t size = sizeof(struct entry) + key.len + body.len;
-	struct entry *e =
-		size <= KITH_HTTP_CACHE_ENTRY_BYTES ? kith_mem_bytes(c->alloc, size) : NULL;
+	struct entry *e = admits(c, key, size) ? kith_mem_bytes(c->alloc, size) : NULL;
 
 	if (e == NULL)
 		return;

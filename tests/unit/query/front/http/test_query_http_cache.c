@@ -34,16 +34,32 @@ static void a_full_cache_drops_the_least_recently_used(void **state)
 {
 	(void)state;
 	kith_http_cache_init(&cache, &kith_alloc_libc);
-	put(0, 0, sizeof(body));
-	assert_false(has(0, 0));
 	for (uint8_t key = 0; key < 100; key++) {
-		put(0, key, sizeof(body) / 2);
+		put(0, key, KITH_HTTP_CACHE_LARGE_BYTES / 2);
 		assert_true(has(0, key) && has(0, 0));
 		assert_true(cache.bytes <= KITH_HTTP_CACHE_BYTES);
 	}
 	assert_true(has(0, 98) && !has(0, 1));
 	kith_http_cache_expire(&cache, KITH_NEVER);
 	assert_int_equal(cache.bytes, 0);
+}
+
+static void a_large_body_is_stored_when_it_is_repeated(void **state)
+{
+	(void)state;
+	kith_http_cache_init(&cache, &kith_alloc_libc);
+	put(0, 0, sizeof(body));
+	put(0, 0, sizeof(body));
+	for (uint8_t key = 1; key < 100; key++)
+		put(0, key, KITH_HTTP_CACHE_LARGE_BYTES);
+	assert_int_equal(cache.bytes, 0);
+	for (uint8_t key = 100; key < 110; key += 2) { /* two services in turn */
+		for (uint8_t i = 0; i < 4; i++)
+			put(0, key + i % 2, sizeof(body) * 3 / 4);
+		assert_true(has(0, key) && has(0, key + 1));
+		assert_true(cache.bytes <= KITH_HTTP_CACHE_BYTES);
+	}
+	kith_http_cache_expire(&cache, KITH_NEVER);
 }
 
 static void an_unused_entry_expires(void **state)
@@ -97,6 +113,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_full_cache_drops_the_least_recently_used),
+		cmocka_unit_test(a_large_body_is_stored_when_it_is_repeated),
 		cmocka_unit_test(an_unused_entry_expires),
 		cmocka_unit_test(a_repeated_answer_follows_the_question_and_every_change),
 	};
