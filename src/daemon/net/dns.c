@@ -75,9 +75,10 @@ struct kith_dns_host {
 
 /* --- UDP ------------------------------------------------------------------------------------- */
 
-static void prepare(struct batch *b)
+/* Makes the first messages ready for recvmmsg(), which changes only those that it fills. */
+static void prepare(struct batch *b, int count)
 {
-	for (int i = 0; i < BATCH; i++) {
+	for (int i = 0; i < count; i++) {
 		b->in_pieces[i] = (struct iovec){b->queries[i], QUERY_ROOM};
 		b->in[i].msg_hdr = (struct msghdr){
 			.msg_name = &b->from[i],
@@ -261,12 +262,11 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 	if (kith_handover_defers(loop, io))
 		return;
 	for (int i = 0; i < READ_BATCHES; i++) {
-		int n;
+		const int n = recvmmsg(io->fd, h->batch.in, BATCH, MSG_DONTWAIT, NULL);
 
-		prepare(&h->batch);
-		n = recvmmsg(io->fd, h->batch.in, BATCH, MSG_DONTWAIT, NULL);
 		if (n > 0)
 			send_batch(h, io->fd, answer_batch(h, io->fd, (unsigned)n));
+		prepare(&h->batch, n);
 		if (n < BATCH && !(n < 0 && errno == EINTR))
 			return;
 	}
@@ -406,6 +406,7 @@ struct kith_dns_host *kith_dns_start(struct kith_host *host, const struct kith_l
 		return NULL;
 	h->host = host;
 	h->local = -1;
+	prepare(&h->batch, BATCH);
 	open_local(h, c);
 	if (!start(h, c, l)) {
 		kith_dns_stop(&h);

@@ -3,12 +3,14 @@
 
 #include <string.h>
 
+enum { RECORD_LEAST = 16 }; /* bytes of an A record */
+
 void kith_dns_once_init(struct kith_dns_once *o, const struct kith_dns_writer *w, struct kith_rng *rng,
 			uint32_t most)
 {
 	uint32_t room = 2;
 
-	while (room < KITH_DNS_ONCE_ROOM && room / 2 < most)
+	while (room < KITH_DNS_ONCE_ROOM && room / 2 < most && room / 2 < w->limit / RECORD_LEAST)
 		room *= 2;
 	o->w = w;
 	o->secret = kith_rng_next(rng);

@@ -35,9 +35,15 @@ static uint16_t u16_at(const uint8_t *p, size_t at)
 static bool read_name(struct kith_dns_name *name, const uint8_t *p, size_t len, size_t *at, size_t fixed)
 {
 	ldns_rdf *rdf = NULL;
-	const bool is_valid = ldns_wire2dname(&rdf, p, len, at) == LDNS_STATUS_OK && rdf != NULL &&
-			      ldns_rdf_size(rdf) <= KITH_DNS_NAME_MAX && *at + fixed <= len;
+	bool is_valid;
 
+	if (*at < len && p[*at] == 0) { /* the owner of each OPT record; ldns would allocate it */
+		name->b[0] = 0;
+		name->len = 1;
+		return ++*at + fixed <= len;
+	}
+	is_valid = ldns_wire2dname(&rdf, p, len, at) == LDNS_STATUS_OK && rdf != NULL &&
+		   ldns_rdf_size(rdf) <= KITH_DNS_NAME_MAX && *at + fixed <= len;
 	if (is_valid) {
 		name->len = (uint8_t)ldns_rdf_size(rdf);
 		memcpy(name->b, ldns_rdf_data(rdf), name->len);
@@ -210,13 +216,15 @@ void kith_dns_restart(struct kith_dns_writer *w)
 void kith_dns_record(struct kith_dns_writer *w, enum kith_dns_section section, size_t owner, uint16_t type,
 		     uint32_t ttl_s)
 {
+	uint8_t fixed[RECORD_FIXED] = {0};
+
+	ldns_write_uint16(fixed, type);
+	ldns_write_uint16(fixed + 2, CLASS_IN);
+	ldns_write_uint32(fixed + 4, ttl_s);
 	w->section = section;
 	w->record = kith_dns_at(w);
 	put_name_at(w, owner);
-	kith_dns_put_u16(w, type);
-	kith_dns_put_u16(w, CLASS_IN);
-	kith_dns_put_u32(w, ttl_s);
-	kith_dns_put_u16(w, 0);
+	kith_dns_put_bytes(w, fixed, sizeof(fixed));
 	w->data = kith_dns_at(w);
 }
 
