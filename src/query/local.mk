@@ -55,6 +55,8 @@ libkith_directory_la_SOURCES = \
 	%D%/services/families_table.c \
 	%D%/services/grade.c \
 	%D%/services/grade.h \
+	%D%/services/memo.c \
+	%D%/services/memo.h \
 	%D%/services/meta.c \
 	%D%/services/meta.h \
 	%D%/services/ranked.c \

@@ -66,12 +66,17 @@ void churn_close(struct churn_world *w)
 
 void churn_offer(struct churn_world *w, struct person *p, struct kith_service_body body)
 {
+	body.weight = 1;
+	churn_offer_weighted(w, p, body);
+}
+
+void churn_offer_weighted(struct churn_world *w, struct person *p, struct kith_service_body body)
+{
 	uint8_t bytes[KITH_RECORD_MAX], record[KITH_RECORD_MAX];
 	size_t len = sizeof(bytes);
 
 	body.flags = body.port == 0 ? KITH_SERVICE_DELETED : body.flags;
 	body.since = FIX_UNIX_S;
-	body.weight = 1;
 	kith_service_key(body.key, body.id);
 	assert_int_equal(kith_service_body_write(&body, bytes, &len), 0);
 	len = person_sign(&w->fix, p, KITH_RECORD_SERVICE, p->epoch, ++p->numbered,

@@ -24,6 +24,8 @@ void churn_open(struct churn_world *w, uint32_t members);
 void churn_close(struct churn_world *w);
 /* Signs and stores a record. Port 0 withdraws the instance. */
 void churn_offer(struct churn_world *w, struct person *p, struct kith_service_body body);
+/* The same with the weight in the body, instead of 1. */
+void churn_offer_weighted(struct churn_world *w, struct person *p, struct kith_service_body body);
 /* Runs one turn of the daemon's loop. Only the front end's clock advances. */
 void churn_turn(struct churn_world *w, kith_us after_us);
 /* Returns the answered call, which the caller closes. A body makes it a POST. */

@@ -132,10 +132,12 @@ endif
 if HAVE_DNS
 unit_tests += \
 	%D%/query/front/dns/test_query_dns \
+	%D%/query/front/dns/test_query_dns_memo \
 	%D%/query/front/dns/test_query_dns_message
 
 dns_ldadd = libkith_dnsclient.la $(dns_libs) $(query_ldadd)
 tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
+tests_unit_query_front_dns_test_query_dns_memo_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
 
 if HAVE_HTTP
@@ -145,6 +147,8 @@ unit_tests += %D%/query/services/test_query_families
 tests_unit_query_services_test_query_families_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/query/services/test_query_grade
 tests_unit_query_services_test_query_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/query/services/test_query_memo
+tests_unit_query_services_test_query_memo_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
 endif
 endif
 

@@ -12,7 +12,7 @@
  *
  * The directory borrows nothing from the node, and its results are valid until the next update. Ask the
  * node for a member's last contact, round trip and coordinate: here they date from its last change.
- * The core's limits bound the directory's size; no request grows it.
+ * The core's limits bound the directory's size, including what requests add to it (memo.h).
  *
  * Indexes serve blocking queries. Each changed offer, service name and member name gets the next index.
  * An unknown name has the index of the last removal.

@@ -26,6 +26,8 @@ struct kith_name_group {
 	uint64_t floor_index;		    /* of feed.c: its last change under a floor */
 	struct kith_link in_queue;	    /* of kith_routing */
 	struct kith_ranked *aliases;	    /* of aliases.c */
+	struct kith_ranked *memos;	    /* owned; of memo.c */
+	size_t memo_bytes;
 	uint32_t graded[4]; /* its instances that are not out, by routing.c's class_of() */
 	bool is_routed;	    /* not all of its instances are ordinary */
 	bool is_decided;    /* some have a decision stored, or need one */

@@ -6,6 +6,7 @@
 #include "query/services/aliases.h"
 #include "query/services/families_in.h"
 #include "query/services/grade.h"
+#include "query/services/memo.h"
 #include "query/services/review.h"
 #include "query/services/weights.h"
 
@@ -95,6 +96,7 @@ static void forget(struct kith_directory *d, struct kith_listed_offer *e)
 
 	kith_sieves_forget(d, e);
 	kith_aliases_forget(d, e);
+	kith_memos_drop(d, e->name);
 	if (e->in_directory.marks != 0)
 		kith_ranked_mark(set, kith_ranked_below(set, order_in_directory, &e->offer.service),
 				 UINT16_MAX, false);

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "query/services/definition.h"
+#include "query/services/memo.h"
 
 #include <string.h>
 
@@ -176,9 +177,14 @@ static enum worth worth_of(const struct kith_selection *s, const struct kith_off
 static enum worth best_of(struct kith_directory *d, const struct kith_failover_entry *e,
 			  bool only_passing)
 {
+	const struct kith_memo_key key = {kith_bytes_of(e->service), kith_bytes_of(e->tag),
+					  kith_bytes_of(kith_failover_zone(d, e)),
+					  KITH_MEMO_FAILOVER, only_passing};
+	enum worth best = EMPTY, *memo = kith_memo_find(d, &key);
 	struct kith_failover_selection f;
-	enum worth best = EMPTY;
 
+	if (memo != NULL)
+		return *memo;
 	kith_failover_select(d, e, only_passing, &f);
 	for (uint32_t i = 0; i < f.selection.range.count && best < PREFERRED; i++) {
 		const struct kith_offer *o = kith_range_offer(&f.selection.range, i);
@@ -186,6 +192,9 @@ static enum worth best_of(struct kith_directory *d, const struct kith_failover_e
 		if (worth_of(&f.selection, o) > best && kith_selects(&f.selection, o))
 			best = worth_of(&f.selection, o);
 	}
+	memo = kith_memo_add(d, &key, sizeof(*memo));
+	if (memo != NULL)
+		*memo = best;
 	return best;
 }
 

@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "query/services/families_in.h"
 #include "query/services/grade.h"
+#include "query/services/memo.h"
 
 enum { AGE_S = 3600, ASKED_AGES = 2 };
 
@@ -87,6 +88,7 @@ static void age(struct kith_directory *d)
 		struct kith_name_group *g = kith_name_group_at(d->sets.service_names, i);
 
 		g->asked_ages -= g->asked_ages > 0;
+		kith_memos_drop(d, g); /* so that the next query calls kith_review_asked() */
 	}
 	for (uint32_t i = 0; i < d->member_count; i++)
 		kith_listed_member_enqueue(d, &kith_directory_by_id(d, i)->mid);

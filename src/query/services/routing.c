@@ -6,6 +6,7 @@
 #include "query/services/directory_in.h"
 #include "query/services/external.h"
 #include "query/services/grade.h"
+#include "query/services/memo.h"
 
 #include <stdlib.h>
 
@@ -257,6 +258,7 @@ static int route(struct kith_directory *d, struct kith_name_group *g)
 {
 	void *doubts = d->routing.doubts;
 
+	kith_memos_drop(d, g);
 	if (!kith_mem_grow(d->alloc, &doubts, &d->routing.doubts_room, g->users,
 			   sizeof(const struct kith_offer *)))
 		return KITH_ENOMEM;

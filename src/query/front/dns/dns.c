@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "query/front/dns/dns_answer.h"
 #include "query/front/dns/dns_forward.h"
+#include "query/services/memo.h"
 
 #include <string.h>
 
@@ -44,6 +45,7 @@ int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c)
 		if (!kith_subnet_read(&s.networks[s.network_count++], c->networks[i]))
 			return KITH_EINVAL;
 	dns->a.set = s;
+	kith_memos_drop_all(dns->a.directory);
 	return 0;
 }
 
@@ -82,7 +84,7 @@ void kith_dns_free(struct kith_dns **dns)
 	alloc = (*dns)->a.directory->alloc;
 	kith_dns_writer_fini(&(*dns)->a.w);
 	kith_near_fini(&(*dns)->a.near, alloc);
-	kith_dns_picked_fini(&(*dns)->a.picked, alloc);
+	kith_mem_free(alloc, (*dns)->a.picked.offers);
 	kith_mem_free(alloc, *dns);
 	*dns = NULL;
 }
@@ -205,6 +207,18 @@ struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport 
 	struct kith_bytes answer;
 
 	(void)respond(dns, (struct kith_dns_client){.transport = transport}, t, query, false, &answer);
+	return answer;
+}
+
+struct kith_bytes kith_dns_explain(struct kith_dns *dns, struct kith_rpc_time t, struct kith_bytes query)
+{
+	struct kith_bytes answer;
+
+	dns->a.picked.count = 0; /* the query may fail before it reaches the directory */
+	dns->a.is_explained = true;
+	answer = kith_dns_answer(dns, KITH_DNS_TCP, t, query);
+	dns->a.is_explained = false;
+	kith_dns_draw(&dns->a.picked, dns->a.picked.count);
 	return answer;
 }
 

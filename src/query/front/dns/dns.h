@@ -6,8 +6,8 @@
  *	query --dns_wire--> question --dns_name--> meaning --dns_answer, dns_service--> records
  *	--dns_wire--> answer; what the records say is in the directory (query/services/directory.h)
  *
- * One answer at a time, in one buffer that is kept; what else grows, grows with the instances that one
- * service has, and never with what is asked. kith-dns(7) says what is answered.
+ * It writes one answer at a time, in one buffer. The directory keeps and bounds the selections of instances
+ * (query/services/memo.h), so each directory may have only one DNS. kith-dns(7) describes the answers.
  */
 #ifndef KITH_QUERY_DNS_H
 #define KITH_QUERY_DNS_H

@@ -54,6 +54,7 @@ struct kith_dns_answer {
 	size_t alias; /* where the target of the answer's CNAME lies in the message; 0: none */
 	uint32_t unix_s;
 	bool has_memory;
+	bool is_explained; /* see kith_dns_explain() */
 	kith_dns_lookup_f lookup;
 	void *lookup_ctx;
 	const struct kith_addr *client; /* borrowed during an answer; NULL: this host */
@@ -79,5 +80,7 @@ const struct kith_member *kith_dns_member(const struct kith_dns_answer *a, struc
 
 /* What the last answer was made of, until the next one or the directory's next update. */
 const struct kith_dns_answer *kith_dns_last(const struct kith_dns *dns);
+/* Answers as over TCP, but selects the instances again and leaves all of them in kith_dns_last(). */
+struct kith_bytes kith_dns_explain(struct kith_dns *dns, struct kith_rpc_time t, struct kith_bytes query);
 
 #endif

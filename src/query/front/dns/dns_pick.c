@@ -4,6 +4,7 @@
 #include "base/cur.h"
 #include "base/mem.h"
 #include "query/front/dns/dns_name.h"
+#include "query/services/memo.h"
 
 #include <string.h>
 
@@ -106,12 +107,12 @@ static uint32_t sift(struct kith_dns_picked *p, uint32_t first, uint32_t end, si
 	uint32_t kept = first;
 
 	for (uint32_t i = first; i < end; i++) {
-		const uint32_t place = p->places[i];
+		const struct kith_offer *o = p->offers[i];
 
-		if (!passes(p->offers[place], s))
+		if (!passes(o, s))
 			continue;
-		p->places[i] = p->places[kept];
-		p->places[kept++] = place;
+		p->offers[i] = p->offers[kept];
+		p->offers[kept++] = o;
 	}
 	return kept - first;
 }
@@ -125,8 +126,7 @@ static void look_around(struct kith_dns_picked *p, struct sight *s)
 	uint64_t nearest_us = KITH_FAR_US;
 
 	for (uint32_t i = 0; i < sound; i++) {
-		const struct kith_offer *o = kith_dns_picked_at(p, i);
-		const uint32_t rtt_us = kith_near_rtt(s->wanted->near, s->directory, o->member);
+		const uint32_t rtt_us = kith_near_rtt(s->wanted->near, s->directory, p->offers[i]->member);
 
 		nearest_us = rtt_us < nearest_us ? rtt_us : nearest_us;
 	}
@@ -135,78 +135,36 @@ static void look_around(struct kith_dns_picked *p, struct sight *s)
 		s->reach_us *= 2;
 }
 
-static void order(struct kith_dns_picked *p, const struct sight *s, uint32_t first, uint32_t end,
-		  struct kith_rng *rng)
-{
-	const uint32_t near = sift(p, first, end, is_near, s);
-
-	kith_rng_shuffle(rng, p->places + first, near);
-	kith_rng_shuffle(rng, p->places + first + near, end - first - near);
-}
-
-void kith_dns_shuffle(struct kith_dns_picked *p, struct kith_rng *rng)
-{
-	const struct sight s = {&p->wanted, p->range.directory, p->reach_us};
-	const uint32_t sound = sift(p, 0, p->count, is_sound, &s);
-
-	order(p, &s, 0, sound, rng);
-	order(p, &s, sound, p->count, rng);
-}
-
-static bool load_range(struct kith_dns_picked *p, const struct kith_alloc *alloc)
-{
-	void *places = p->places, *offers = p->offers;
-
-	if (!kith_mem_grow(alloc, &places, &p->room, p->range.count, sizeof(*p->places)))
-		return false;
-	p->places = places;
-	if (!kith_mem_grow(alloc, &offers, &p->offers_room, p->range.count, sizeof(*p->offers)))
-		return false;
-	p->offers = offers;
-	for (uint32_t i = 0; i < p->range.count; i++)
-		p->offers[i] = kith_range_offer(&p->range, i);
-	return true;
-}
-
-void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *alloc)
-{
-	kith_mem_free(alloc, p->places);
-	kith_mem_free(alloc, p->offers);
-	kith_mem_free(alloc, p->heap);
-}
+/* --- once for each change -------------------------------------------------------------------- */
 
 static void select_wanted(struct kith_dns_picked *p, struct kith_directory *d)
 {
 	p->selection = (struct kith_selection){p->range, is_wanted, &p->wanted,
 					       .only_passing = p->wanted.only_passing};
 	kith_select(d, &p->selection);
-	for (uint32_t i = 0; i < p->range.count; i++)
-		if (kith_selects(&p->selection, p->offers[i]))
-			p->places[p->count++] = i;
+	for (uint32_t i = 0; i < p->range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&p->range, i);
+
+		if (kith_selects(&p->selection, o))
+			p->offers[p->count++] = o;
 		else
-			p->is_above = p->is_above || is_below(&p->wanted, p->offers[i]);
+			p->is_above = p->is_above || is_below(&p->wanted, o);
+	}
 }
 
-int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
-		  const struct kith_dns_wanted *w, struct kith_rng *rng, const struct kith_alloc *alloc)
+/* Leaves the instances of the answer in p->offers, and the end of each tier in `ends`. */
+static void select_tiers(struct kith_dns_picked *p, struct kith_directory *d, uint32_t ends[KITH_DNS_TIERS])
 {
+	const struct kith_dns_wanted *w = &p->wanted;
 	struct sight s = {.wanted = w, .directory = d};
-	uint32_t kept;
+	uint32_t kept, sound;
 
-	p->range = kith_directory_offers(d, w->name);
-	p->count = p->named = 0;
-	p->is_above = false;
-	if (!load_range(p, alloc))
-		return KITH_ENOMEM;
-	p->wanted = *w;
 	if (w->has_type != NULL && p->range.is_routed && !d->routing.is_classic)
 		select_wanted(p, d);
 	if (p->count == 0) { /* instances of another type tell an empty answer from an unknown name */
 		p->wanted.has_type = NULL;
 		select_wanted(p, d);
 	}
-	if (p->count == 0)
-		return 0;
 	if (w->no_idle && (kept = sift(p, 0, p->count, has_weight, &s)) > 0)
 		p->count = kept;
 	if (w->prefer == KITH_DNS_PREFER_NEAREST)
@@ -215,25 +173,134 @@ int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
 	/* A suspicion may rest on other members alone, so it removes no near instance. */
 	if (kept > 0 && kept >= w->zone_min)
 		p->count = d->routing.is_classic ? kept : sift(p, 0, p->count, is_near, &s);
-	p->reached = p->count;
-	p->reach_us = s.reach_us;
-	kith_dns_shuffle(p, rng);
+	sound = kept + sift(p, kept, p->count, is_sound, &s);
+	ends[KITH_DNS_SOUND_NEAR] = kept;
+	ends[KITH_DNS_SOUND] = sound;
+	ends[KITH_DNS_NEAR] = sound + sift(p, sound, p->count, is_near, &s);
+	ends[KITH_DNS_REST] = p->count;
+}
+
+static bool reserve(struct kith_dns_picked *p, const struct kith_directory *d, uint32_t count)
+{
+	void *offers = p->offers;
+
+	if (!kith_mem_grow(d->alloc, &offers, &p->room, count, sizeof(*p->offers)))
+		return false;
+	p->offers = offers;
+	return true;
+}
+
+/* Selects the instances of p->range into a new memo. Returns NULL without memory. */
+static struct kith_dns_choice *choose(struct kith_dns_picked *p, struct kith_directory *d,
+				      const struct kith_memo_key *key)
+{
+	struct kith_dns_choice made = {.addr_counts = {UINT32_MAX, UINT32_MAX}}, *c;
+	size_t rank_count, addr_count, size;
+
+	if (!reserve(p, d, p->range.count))
+		return NULL;
+	select_tiers(p, d, made.ends);
+	rank_count = p->wanted.no_idle ? 0 : p->count;
+	addr_count = p->wanted.family != 0 ? p->count : 0;
+	size = sizeof(*c) + rank_count * sizeof(*c->ranks) + addr_count * sizeof(*c->addrs) +
+	       p->count * (sizeof(*c->offers) + sizeof(*c->order));
+	c = kith_memo_add(d, key, size);
+	if (c == NULL)
+		return NULL;
+	*c = made;
+	c->ranks = (void *)(c + 1);
+	c->offers = (void *)(c->ranks + rank_count);
+	c->order = (void *)(c->offers + p->count);
+	c->addrs = memset(c->order + p->count, 0, addr_count * sizeof(*c->addrs));
+	for (uint32_t i = 0; i < p->count; i++) {
+		c->offers[i] = p->offers[i];
+		c->order[i] = i;
+	}
+	c->has_port = p->count > 0 && p->offers[0]->service.port != 0;
+	c->is_above = p->is_above;
+	c->is_stale = p->count > 0 && p->selection.is_stale;
+	c->is_fleeting = p->is_fleeting;
+	return c;
+}
+
+/* The key omits the settings. A query that prefers the local zone names no zone itself. */
+static struct kith_memo_key key_of(const struct kith_dns_wanted *w)
+{
+	const uint64_t round = w->prefer == KITH_DNS_PREFER_NEAREST ? w->near->round : 0;
+
+	return (struct kith_memo_key){
+		w->name, w->tag, w->prefer == KITH_DNS_PREFER_ZONE ? w->own_zone : w->zone, KITH_MEMO_DNS,
+		round << 32 | (unsigned)(w->prefer << 16 | w->family << 8 | w->has_tag << 1 | w->no_idle)};
+}
+
+int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d, const struct kith_dns_wanted *w,
+		  struct kith_rng *rng)
+{
+	const struct kith_memo_key key = key_of(w);
+	struct kith_dns_choice *c = kith_memo_find(d, &key);
+
+	p->count = p->named = 0;
+	p->is_above = p->is_fleeting = false;
+	if (c == NULL || c->is_fleeting || w->is_fresh) {
+		p->range = kith_directory_offers(d, w->name);
+		if (p->range.count == 0)
+			return 0;
+		if (c != NULL)
+			kith_memos_drop(d, p->range.group);
+		p->wanted = *w;
+		c = choose(p, d, &key);
+	}
+	if (c == NULL || !reserve(p, d, c->ends[KITH_DNS_REST])) {
+		p->count = 0;
+		return KITH_ENOMEM;
+	}
+	p->choice = c;
+	p->rng = rng;
+	p->count = p->reached = c->ends[KITH_DNS_REST];
+	p->is_above = c->is_above;
+	kith_dns_shuffle(p);
 	return 0;
 }
 
-/* --- a stable subset ------------------------------------------------------------------------- */
+/* --- once for each answer -------------------------------------------------------------------- */
+
+void kith_dns_shuffle(struct kith_dns_picked *p)
+{
+	p->drawn = 0;
+	p->is_ranked = false;
+}
+
+static enum kith_dns_tier tier_of(const struct kith_dns_choice *c, uint32_t place)
+{
+	enum kith_dns_tier tier = KITH_DNS_SOUND_NEAR;
+
+	while (place >= c->ends[tier])
+		tier++;
+	return tier;
+}
+
+/* One step of Fisher and Yates's shuffle, which is uniform whatever order the last answer left. */
+static uint32_t draw_random(struct kith_dns_choice *c, uint32_t i, struct kith_rng *rng)
+{
+	const uint32_t other = i + kith_rng_below(rng, c->ends[tier_of(c, i)] - i), place = c->order[other];
+
+	c->order[other] = c->order[i];
+	c->order[i] = place;
+	return place;
+}
 
 /* A rank has three bits of preference, then a hash, and in its low half the place. The highest wins. */
-static uint64_t rank_of(const struct kith_dns_picked *p, uint32_t place, uint64_t key,
-			const struct sight *s)
+static uint64_t rank_of(const struct kith_dns_choice *c, uint32_t place, uint64_t key)
 {
-	const struct kith_offer *o = p->offers[place];
+	const struct kith_offer *o = c->offers[place];
+	const enum kith_dns_tier tier = tier_of(c, place);
 	/* Any of its reporters may stand for an external instance. */
 	const uint64_t owner = o->route.is_external ? 0 : kith_get_u64(o->service.owner.b);
 	const uint64_t hash = kith_rng_mix(kith_rng_mix(key ^ owner) ^ kith_get_u64(o->service.key));
 
-	return (uint64_t)is_sound(o, s) << 63 | (uint64_t)has_weight(o, s) << 62 |
-	       (uint64_t)is_near(o, s) << 61 | hash >> 35 << 32 | place;
+	return (uint64_t)(tier <= KITH_DNS_SOUND) << 63 | (uint64_t)(o->service.weight > 0) << 62 |
+	       (uint64_t)(tier == KITH_DNS_SOUND_NEAR || tier == KITH_DNS_NEAR) << 61 | hash >> 35 << 32 |
+	       place;
 }
 
 static void sink(uint64_t *heap, size_t count, size_t i)
@@ -249,32 +316,44 @@ static void sink(uint64_t *heap, size_t count, size_t i)
 	heap[i] = rank;
 }
 
-bool kith_dns_rank(struct kith_dns_picked *p, uint64_t key, const struct kith_alloc *alloc)
+/* The memo keeps the ranks of the last key, which all clients on this host share. */
+void kith_dns_rank(struct kith_dns_picked *p, uint64_t key)
 {
-	const struct sight s = {&p->wanted, p->range.directory, p->reach_us};
-	void *heap = p->heap;
+	struct kith_dns_choice *c = p->choice;
 
-	if (!kith_mem_grow(alloc, &heap, &p->heap_room, p->count, sizeof(*p->heap)))
-		return false;
-	p->heap = heap;
-	p->heap_count = p->count;
+	p->drawn = 0;
+	p->is_ranked = true;
+	if (c->has_ranks && c->key == key)
+		return;
+	c->has_ranks = true;
+	c->key = key;
+	c->heap_count = p->count;
 	for (uint32_t i = p->count; i-- > 0;) {
-		p->heap[i] = rank_of(p, p->places[i], key, &s);
-		sink(p->heap, p->count, i);
+		c->ranks[i] = rank_of(c, i, key);
+		sink(c->ranks, p->count, i);
 	}
-	return true;
 }
 
-void kith_dns_rank_next(struct kith_dns_picked *p)
+/* Returns the place of the i-th best instance. This is one step of heapsort, unless an earlier answer has
+ * taken that step. */
+static uint32_t draw_ranked(struct kith_dns_choice *c, uint32_t i)
 {
-	p->places[p->count - p->heap_count] = (uint32_t)p->heap[0];
-	p->heap[0] = p->heap[--p->heap_count];
-	sink(p->heap, p->heap_count, 0);
+	const uint32_t at = c->ends[KITH_DNS_REST] - 1 - i;
+
+	if (at < c->heap_count) {
+		const uint64_t best = c->ranks[0];
+
+		c->ranks[0] = c->ranks[at];
+		sink(c->ranks, --c->heap_count, 0);
+		c->ranks[at] = best;
+	}
+	return (uint32_t)c->ranks[at];
 }
 
-void kith_dns_rank_end(struct kith_dns_picked *p)
+void kith_dns_draw(struct kith_dns_picked *p, uint32_t count)
 {
-	for (uint32_t i = 0; i < p->heap_count; i++)
-		p->places[p->count - 1 - i] = (uint32_t)p->heap[i];
-	p->heap_count = 0;
+	struct kith_dns_choice *c = p->choice;
+
+	for (uint32_t i = p->drawn; i < count; i = ++p->drawn)
+		p->offers[i] = c->offers[p->is_ranked ? draw_ranked(c, i) : draw_random(c, i, p->rng)];
 }

@@ -5,6 +5,9 @@
  *
  * Whoever asks may order the addresses anew (getaddrinfo(3) does): so those nearby are named alone, while
  * there are enough of them.
+ *
+ * The instances are selected once for each change of the service, and kept in a memo. An answer then draws
+ * them one by one, so it pays only for those that it has room for.
  */
 #ifndef KITH_QUERY_DNS_PICK_H
 #define KITH_QUERY_DNS_PICK_H
@@ -25,62 +28,80 @@ struct kith_dns_wanted {
 	struct kith_bytes own_zone;  /* PREFER_ZONE */
 	const struct kith_near *near; /* PREFER_NEAREST; borrowed */
 	/* Whether the instance has a record of the query's type, or NULL. The floor counts only those. */
-	bool (*has_type)(const void *ctx, const struct kith_offer *o);
-	const void *ctx;
+	bool (*has_type)(void *ctx, const struct kith_offer *o);
+	void *ctx;
+	uint8_t family; /* 4 or 6, which has_type() looks for; else 0 */
+	bool is_fresh;  /* select again even if there is a memo */
 };
 
-/* Kept from one answer to the next. */
+/* The groups of an answer, in its order. */
+enum kith_dns_tier { KITH_DNS_SOUND_NEAR, KITH_DNS_SOUND, KITH_DNS_NEAR, KITH_DNS_REST, KITH_DNS_TIERS };
+
+/* The memo of one query. It depends on the settings, so kith_dns_set() drops it. */
+struct kith_dns_choice {
+	const struct kith_offer **offers; /* by tier */
+	uint32_t ends[KITH_DNS_TIERS];    /* of each tier in `offers` */
+	uint32_t *order;         /* places in `offers`; answers shuffle them within each tier */
+	struct kith_addr *addrs; /* for A and AAAA, by place; family 0 until an answer has found one */
+	uint32_t addr_counts[2]; /* distinct IPv4 and IPv6 addresses; UINT32_MAX until an answer held all */
+	uint64_t *ranks;         /* for SRV: a heap, then the ranks taken from it, the best last */
+	uint64_t key;            /* of those ranks */
+	uint32_t heap_count;
+	bool has_ranks;
+	bool has_port;    /* of the first instance */
+	bool is_above;    /* as in kith_dns_picked */
+	bool is_stale;    /* as in kith_selection */
+	bool is_fleeting; /* the selection depends on another member, so no later query may use it */
+};
+
+/* The instances of one answer. */
 struct kith_dns_picked {
-	uint32_t *places;     /* owned: in `range` */
-	const struct kith_offer **offers; /* owned array: all of `range`, for repeated access */
-	uint64_t *heap;       /* owned: the ranks that kith_dns_rank_next() has not yet taken */
-	uint32_t count, room, offers_room, heap_count, heap_room;
+	struct kith_dns_choice *choice;   /* borrowed; valid while `count` is above 0 */
+	struct kith_rng *rng;             /* borrowed */
+	const struct kith_offer **offers; /* owned; the first `drawn` are in the answer's order */
+	uint32_t count, drawn, room;
 	uint32_t named;       /* the answer has a record of the first so many places */
 	uint32_t reached;     /* from this place on, the answer had reached a limit */
-	uint64_t reach_us;    /* PREFER_NEAREST: who is within is near */
+	bool is_ranked;       /* the order is that of kith_dns_rank() */
+	bool is_above;        /* the name is there, since tags end in it: "b", and there is a tag "a.b" */
+	bool is_fleeting;     /* an address came from another member, whose changes drop no memo */
+
+	/* These are set only if the instances had to be selected. */
 	struct kith_offer_range range;
 	struct kith_dns_wanted wanted;
 	struct kith_selection selection; /* points to `wanted` */
-	bool is_above;        /* the name is there, since tags end in it: "b", and there is a tag "a.b" */
 };
 
-/* KITH_ENOMEM. */
+/* Begins a random order. KITH_ENOMEM. */
 KITH_MUST_USE int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d,
-				const struct kith_dns_wanted *wanted, struct kith_rng *rng,
-				const struct kith_alloc *alloc);
-/* Gives the picked instances a new random order, as kith_dns_pick() does. */
-void kith_dns_shuffle(struct kith_dns_picked *p, struct kith_rng *rng);
-void kith_dns_picked_fini(struct kith_dns_picked *p, const struct kith_alloc *alloc);
+				const struct kith_dns_wanted *wanted, struct kith_rng *rng);
+/* Begins another random order. */
+void kith_dns_shuffle(struct kith_dns_picked *p);
+/*
+ * Begins the order for an SRV answer that cannot hold all instances, by rendezvous hashing: the same key
+ * gets the same instances, different keys cover all, and an instance that comes or goes displaces one
+ * other. Sound instances rank first, then those with a weight, then near ones.
+ */
+void kith_dns_rank(struct kith_dns_picked *p, uint64_t key);
+/* Fixes the first `count` places of the order. Once all are fixed, `offers` no longer needs the choice. */
+void kith_dns_draw(struct kith_dns_picked *p, uint32_t count);
 
-static inline const struct kith_offer *kith_dns_picked_at(const struct kith_dns_picked *p, uint32_t i)
+static inline const struct kith_offer *kith_dns_picked_at(struct kith_dns_picked *p, uint32_t i)
 {
-	return p->offers[p->places[i]];
+	kith_dns_draw(p, i + 1);
+	return p->offers[i];
 }
 
 /* Notes that the answer has a record of instance i. It may change places with an earlier one. */
 static inline void kith_dns_picked_name(struct kith_dns_picked *p, uint32_t i)
 {
-	const uint32_t place = p->places[i];
+	const struct kith_offer *o = p->offers[i];
 
 	if (i < p->named)
 		return;
-	p->places[i] = p->places[p->named];
-	p->places[p->named++] = place;
+	p->offers[i] = p->offers[p->named];
+	p->offers[p->named++] = o;
 }
-
-/*
- * Chooses the subset for an answer that cannot hold all instances, by rendezvous hashing: the same key gets
- * the same instances, different keys cover all, and an instance that comes or goes displaces one other.
- *
- *	kith_dns_rank(); kith_dns_rank_next() and a record, until the answer is full; kith_dns_rank_end()
- *
- * Sound instances rank first, then those with a weight, then near ones. Returns false without memory.
- */
-KITH_MUST_USE bool kith_dns_rank(struct kith_dns_picked *p, uint64_t key, const struct kith_alloc *alloc);
-/* Puts the best remaining instance at the next place, beginning with place 0. */
-void kith_dns_rank_next(struct kith_dns_picked *p);
-/* Puts the remaining instances behind those that were taken. */
-void kith_dns_rank_end(struct kith_dns_picked *p);
 
 /* Whether any service of this zone (empty: of all) has the tag. */
 bool kith_dns_has_tag(const struct kith_directory *d, struct kith_bytes tag, struct kith_bytes zone);

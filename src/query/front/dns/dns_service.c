@@ -55,7 +55,7 @@ static bool member_addr(const struct kith_member *m, enum kith_dns_type type, st
 }
 
 /* Resolves NODE.node and HEX.addr in a served domain. Returns false for any other host name. */
-static bool resolve(const struct kith_dns_answer *a, struct kith_bytes host, enum kith_dns_type type,
+static bool resolve(struct kith_dns_answer *a, struct kith_bytes host, enum kith_dns_type type,
 		    struct kith_addr *addr)
 {
 	struct kith_dns_meaning meaning;
@@ -69,13 +69,14 @@ static bool resolve(const struct kith_dns_answer *a, struct kith_bytes host, enu
 		*addr = meaning.addr;
 		return kith_dns_fits(addr, type);
 	}
+	a->picked.is_fleeting |= meaning.kind == KITH_DNS_NODE;
 	m = meaning.kind == KITH_DNS_NODE ? kith_dns_member(a, meaning.name, meaning.zone) : NULL;
 	return m != NULL && member_addr(m, type, addr) &&
 	       addr->family != kith_families_omitted(a->directory, m);
 }
 
 /* The first address of the type's family: one share of the work for one instance. */
-static bool addr_of(const struct kith_dns_answer *a, const struct kith_offer *o, enum kith_dns_type type,
+static bool addr_of(struct kith_dns_answer *a, const struct kith_offer *o, enum kith_dns_type type,
 		    struct kith_addr *addr)
 {
 	struct kith_bytes text;
@@ -112,9 +113,9 @@ static void follow_list(const struct kith_dns_answer *a, struct kith_dns_meaning
 }
 
 /* An instance at a host name may have either family. */
-static bool has_family(const void *ctx, const struct kith_offer *o)
+static bool has_family(void *ctx, const struct kith_offer *o)
 {
-	const struct kith_dns_answer *a = ctx;
+	struct kith_dns_answer *a = ctx;
 	const bool is_v4 = a->q->type == KITH_DNS_TYPE_A;
 	struct kith_addr addr;
 
@@ -126,7 +127,7 @@ static bool has_family(const void *ctx, const struct kith_offer *o)
 static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meaning, bool wants_srv)
 {
 	const struct kith_member *self = a->directory->self;
-	const bool wants_family = a->q->type == KITH_DNS_TYPE_A || a->q->type == KITH_DNS_TYPE_AAAA;
+	const uint8_t family = a->q->type == KITH_DNS_TYPE_A ? 4 : a->q->type == KITH_DNS_TYPE_AAAA ? 6 : 0;
 	const struct kith_dns_wanted wanted = {
 		.name = meaning->name,
 		.tag = meaning->tag,
@@ -138,17 +139,19 @@ static bool pick(struct kith_dns_answer *a, const struct kith_dns_meaning *meani
 		.zone_min = a->set.zone_min,
 		.own_zone = self != NULL ? kith_bytes_of(self->zone) : (struct kith_bytes){0},
 		.near = &a->near,
-		.has_type = wants_family ? has_family : NULL,
+		.has_type = family != 0 ? has_family : NULL,
 		.ctx = a,
+		.family = family,
+		.is_fresh = a->is_explained,
 	};
 
 	if ((wanted.prefer == KITH_DNS_PREFER_NEAREST &&
 	     kith_near_update(&a->near, a->directory, a->unix_s) != 0) ||
-	    kith_dns_pick(&a->picked, a->directory, &wanted, &a->rng, a->directory->alloc) != 0) {
+	    kith_dns_pick(&a->picked, a->directory, &wanted, &a->rng) != 0) {
 		a->has_memory = false;
 		return false;
 	}
-	a->w.is_stale |= a->picked.count > 0 && a->picked.selection.is_stale;
+	a->w.is_stale |= a->picked.count > 0 && a->picked.choice->is_stale;
 	return true;
 }
 
@@ -199,16 +202,32 @@ static bool put_shuffled(struct kith_dns_answer *a, const struct kith_dns_lookup
 	return true;
 }
 
-static bool has_addrs(const struct kith_dns_answer *a)
+/* Returns the address of picked instance i. The memo of an A or AAAA query keeps it, because reading it
+ * from the instance and its owner would miss the processor's cache. */
+static bool picked_addr(struct kith_dns_answer *a, uint32_t i, enum kith_dns_type type,
+			struct kith_addr *addr)
+{
+	const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
+	const struct kith_dns_choice *c = a->picked.choice;
+	struct kith_addr *known = type == a->q->type ? &c->addrs[c->order[i]] : NULL;
+
+	if (known != NULL && known->family != 0)
+		*addr = *known;
+	else if (!addr_of(a, o, type, addr))
+		return false;
+	else if (known != NULL && !a->picked.is_fleeting)
+		*known = *addr;
+	return true;
+}
+
+static bool has_addrs(struct kith_dns_answer *a)
 {
 	struct kith_addr addr;
 
-	for (uint32_t i = 0; i < a->picked.count; i++) {
-		const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
-
-		if (addr_of(a, o, KITH_DNS_TYPE_A, &addr) || addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
+	for (uint32_t i = 0; i < a->picked.count; i++)
+		if (picked_addr(a, i, KITH_DNS_TYPE_A, &addr) ||
+		    picked_addr(a, i, KITH_DNS_TYPE_AAAA, &addr))
 			return true;
-	}
 	return false;
 }
 
@@ -218,13 +237,15 @@ static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type, int ho
 static bool put_service(struct kith_dns_answer *a, struct kith_dns_meaning *service,
 			enum kith_dns_type type, int hops)
 {
-	const struct kith_dns_picked outer = a->picked;
+	struct kith_dns_picked outer = a->picked;
 	bool has_room;
 
-	a->picked = (struct kith_dns_picked){.places = NULL};
+	kith_dns_draw(&outer, outer.count); /* the other service may reorder or drop the memo */
+	outer.choice = NULL;
+	a->picked = (struct kith_dns_picked){.offers = NULL};
 	follow_list(a, service);
 	has_room = pick(a, service, false) && put_addrs(a, type, hops);
-	kith_dns_picked_fini(&a->picked, a->directory->alloc);
+	kith_mem_free(a->directory->alloc, a->picked.offers);
 	a->picked = outer;
 	return has_room;
 }
@@ -264,23 +285,28 @@ static void begin_addrs(struct kith_dns_answer *a, uint32_t most)
 static bool put_addrs(struct kith_dns_answer *a, enum kith_dns_type type, int hops)
 {
 	const bool is_direct = has_addrs(a);
+	/* With this count, an answer can skip the instances that only repeat an address or have none. */
+	uint32_t *distinct = is_direct ? &a->picked.choice->addr_counts[type == KITH_DNS_TYPE_AAAA] : NULL;
+	const uint32_t first = a->w.counts[KITH_DNS_ANSWER];
 	bool has_room = true;
 	uint32_t i = 0;
 
 	if (hops == 0)
 		begin_addrs(a, is_direct ? a->picked.count : KITH_DNS_ONCE_ROOM / 2);
 	a->has_known_host |= is_direct;
-	while (i < a->picked.count && has_room && (is_direct || a->names_left > 0)) {
-		const struct kith_offer *o = kith_dns_picked_at(&a->picked, i);
+	while (i < a->picked.count && has_room &&
+	       (is_direct ? a->w.counts[KITH_DNS_ANSWER] - first < *distinct : a->names_left > 0)) {
 		const uint32_t before = a->addrs_put;
 		struct kith_addr addr;
 
-		has_room = is_direct ? !addr_of(a, o, type, &addr) || put_addr_once(a, &addr)
-				     : put_host(a, o, type, hops);
+		has_room = is_direct ? !picked_addr(a, i, type, &addr) || put_addr_once(a, &addr)
+				     : put_host(a, kith_dns_picked_at(&a->picked, i), type, hops);
 		if (a->addrs_put != before)
 			kith_dns_picked_name(&a->picked, i);
 		i += has_room || a->addrs_put != before;
 	}
+	if (is_direct && has_room && hops == 0 && !a->picked.is_fleeting)
+		*distinct = a->w.counts[KITH_DNS_ANSWER] - first;
 	a->picked.reached = i;
 	return has_room;
 }
@@ -340,12 +366,16 @@ static void put_alias(struct kith_dns_answer *a)
 /* A CNAME excludes every other record at its name (RFC 1034, 3.6.2). A service is therefore an alias only
  * if no instance has a port or a known address. All instances count, because the picked ones vary with the
  * query type. */
-static bool is_alias(const struct kith_dns_answer *a)
+static bool is_alias(struct kith_dns_answer *a)
 {
+	struct kith_offer_range range;
 	struct kith_addr addr;
 
-	for (uint32_t i = 0; i < a->picked.range.count; i++) {
-		const struct kith_offer *o = kith_range_offer(&a->picked.range, i);
+	if (a->picked.choice->has_port)
+		return false;
+	range = kith_directory_offers(a->directory, a->meaning.name);
+	for (uint32_t i = 0; i < range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&range, i);
 
 		if (o->service.port != 0 || addr_of(a, o, KITH_DNS_TYPE_A, &addr) ||
 		    addr_of(a, o, KITH_DNS_TYPE_AAAA, &addr))
@@ -443,18 +473,14 @@ static bool put_place(struct kith_dns_answer *a, uint32_t i)
 static uint32_t put_places(struct kith_dns_answer *a)
 {
 	const uint32_t count = a->picked.count;
-	uint32_t i;
+	uint32_t i = 0;
 
 	kith_dns_restart(&a->w);
 	kith_dns_once_init(&a->places, &a->w, &a->rng, count);
 	kith_dns_once_init(&a->hosts, &a->w, &a->rng, count);
 	a->target_count = a->picked.named = 0;
-	for (i = 0; i < count; i++) {
-		if (a->picked.heap_count > 0)
-			kith_dns_rank_next(&a->picked);
-		if (!put_place(a, i))
-			break;
-	}
+	while (i < count && put_place(a, i))
+		i++;
 	return i;
 }
 
@@ -476,15 +502,11 @@ static void put_subset(struct kith_dns_answer *a)
 {
 	struct kith_dns_picked *p = &a->picked;
 
-	if (!kith_dns_rank(p, subset_key(a), a->directory->alloc)) {
-		a->has_memory = false;
-		return;
-	}
+	kith_dns_rank(p, subset_key(a));
 	p->reached = put_places(a);
-	kith_dns_rank_end(p);
 	if (a->w.is_cut)
 		return;
-	kith_dns_shuffle(p, &a->rng); /* all fit, thanks to duplicates or short host names */
+	kith_dns_shuffle(p); /* all fit, thanks to duplicates or short host names */
 	(void)put_places(a);
 }
 
@@ -518,7 +540,7 @@ static void answer_srv(struct kith_dns_answer *a)
 	if (!may_fit || put_places(a) < count)
 		put_subset(a);
 	additional = kith_dns_at(&a->w);
-	if (a->w.is_cut || !a->has_memory || add_target_addrs(a))
+	if (a->w.is_cut || add_target_addrs(a))
 		return;
 	/* The targets with an address must be the same each time, too. HAProxy looks the others up itself,
 	 * prefers IPv6 then, and would move their servers between the families. */

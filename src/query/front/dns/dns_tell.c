@@ -112,11 +112,11 @@ static const char *const words[] = {
 };
 
 /* Returns the instance's position among the picked ones, or their count. */
-static uint32_t position_of(const struct kith_dns_picked *p, uint32_t place)
+static uint32_t position_of(const struct kith_dns_picked *p, const struct kith_offer *o)
 {
 	uint32_t i = 0;
 
-	while (i < p->count && p->places[i] != place)
+	while (i < p->count && p->offers[i] != o)
 		i++;
 	return i;
 }
@@ -143,7 +143,7 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place)
 	const struct kith_offer *record = kith_range_offer(&a->picked.range, place);
 	const struct kith_offer selected = kith_selected(&a->picked.selection, record), *o = &selected;
 	const struct kith_service *s = &o->service;
-	const uint32_t position = position_of(&a->picked, place);
+	const uint32_t position = position_of(&a->picked, record);
 
 	if (position < a->picked.named)
 		return WHY_NAMED;
@@ -158,7 +158,7 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place)
 		return WHY_ZONE;
 	if (a->meaning.has_tag && !has_tag(s, a->meaning.tag))
 		return WHY_TAG;
-	if (a->picked.wanted.has_type != NULL && !a->picked.wanted.has_type(a, o))
+	if (a->picked.wanted.has_type != NULL && !a->picked.wanted.has_type(a->picked.wanted.ctx, o))
 		return WHY_TYPE;
 	return s->weight == 0 ? WHY_IDLE : WHY_FAR;
 }
@@ -168,10 +168,13 @@ static bool is_shown(const struct kith_dns_picked *p, const struct kith_offer *o
 {
 	if (o->route.is_duplicate)
 		return kith_selection_lists(&p->selection, o);
-	for (uint32_t i = 0; o->route.is_external && i < p->range.count; i++)
-		if (p->offers[i] != o && kith_selection_lists(&p->selection, p->offers[i]) &&
-		    kith_routing_instance(p->range.directory, p->offers[i]) == o)
+	for (uint32_t i = 0; o->route.is_external && i < p->range.count; i++) {
+		const struct kith_offer *other = kith_range_offer(&p->range, i);
+
+		if (other != o && kith_selection_lists(&p->selection, other) &&
+		    kith_routing_instance(p->range.directory, other) == o)
 			return false;
+	}
 	return true;
 }
 
@@ -221,7 +224,7 @@ int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_byte
 		return refuse("unknown record type: use a type such as A, AAAA, SRV or TXT", why, size);
 	if (w == NULL)
 		return 0;
-	answer = kith_dns_answer(dns, KITH_DNS_TCP, t, write_query(query, &wanted, number));
+	answer = kith_dns_explain(dns, t, write_query(query, &wanted, number));
 	/* Without memory to read it, it is as if there had been none to write it. */
 	if (ldns_wire2pkt(&pkt, answer.p, answer.len) != LDNS_STATUS_OK)
 		pkt = NULL;
