@@ -145,7 +145,7 @@ def main() -> None:
     parser.add_argument("builds", nargs="*", type=pathlib.Path, metavar="BUILD",
                         help="the directory of another build of kithd, which gets a column too")
     parser.add_argument("--instructions", action="store_true",
-                        help="count instructions with callgrind instead of processor time")
+                        help="count the instructions of DNS answers with callgrind, instead of time")
     parser.add_argument("--rows", default="", metavar="PREFIX", help="only the rows that begin so")
     parser.add_argument("--runs", type=int, default=7, choices=range(1, 101), metavar="N",
                         help="runs of each row (7)")
@@ -171,7 +171,8 @@ def main() -> None:
               f"the median and the worst of {options.runs} runs")
         print_row("type, instances", [server.name for server in servers] + ["kithd / knotd"])
         for row in ROWS:
-            if row.label.startswith(options.rows):
+            is_too_slow = options.instructions and (row.type == "HTTP" or row.rate > 0)  # in callgrind
+            if row.label.startswith(options.rows) and not is_too_slow:
                 measure(directory, servers, row, meter, options)
         if not options.instructions:
             print_row("private MB", [f"{memory_mb(server.process, 'RssAnon'):.1f}" for server in servers])
