@@ -142,6 +142,8 @@ const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, 
 const struct kith_member *kith_directory_by_id(const struct kith_directory *d, uint32_t rank);
 const struct kith_member *kith_directory_by_name(const struct kith_directory *d, uint32_t rank);
 const char *kith_directory_zone(const struct kith_directory *d, uint32_t rank);
+/* Stores all offers of the range, in their order. This is faster than reading them one by one. */
+void kith_range_load(const struct kith_offer_range *range, const struct kith_offer **out);
 
 /* Returns an instance by its owner and the 8 bytes of its key, or NULL. */
 const struct kith_offer *kith_directory_find(const struct kith_directory *d, const struct kith_mid *owner,

@@ -354,3 +354,23 @@ const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, 
 	KITH_ASSERT(i < range->count);
 	return kith_directory_offer(range->directory, range->rank + i);
 }
+
+/* `at` is the place in `out` of the subtree's first offer, and may lie before its start. */
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the balanced tree */
+static void load(struct kith_ranked *t, int64_t at, int64_t count, const struct kith_offer **out)
+{
+	for (; t != NULL && at < count; t = t->child[1]) {
+		const int64_t place = at + kith_ranked_count(t->child[0]);
+
+		if (place > 0)
+			load(t->child[0], at, count, out);
+		if (place >= 0 && place < count)
+			out[place] = &listed(t)->offer;
+		at = place + 1;
+	}
+}
+
+void kith_range_load(const struct kith_offer_range *range, const struct kith_offer **out)
+{
+	load(range->directory->sets.offers, -(int64_t)range->rank, range->count, out);
+}

@@ -142,8 +142,9 @@ static void select_wanted(struct kith_dns_picked *p, struct kith_directory *d)
 	p->selection = (struct kith_selection){p->range, is_wanted, &p->wanted,
 					       .only_passing = p->wanted.only_passing};
 	kith_select(d, &p->selection);
+	kith_range_load(&p->range, p->offers);
 	for (uint32_t i = 0; i < p->range.count; i++) {
-		const struct kith_offer *o = kith_range_offer(&p->range, i);
+		const struct kith_offer *o = p->offers[i];
 
 		if (kith_selects(&p->selection, o))
 			p->offers[p->count++] = o;
