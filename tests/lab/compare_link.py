@@ -3,12 +3,11 @@
 
 import collections
 import functools
-import json
 import shutil
 import time
 
 from lab import Lab
-from sites import HOLD_S, Cluster, Link, Watch, outage, put
+from sites import HOLD_S, Cluster, Link, Watch, outage, register
 
 LOSS_PER_CENT = 80
 DEPLOYED = 10  # services of each host
@@ -23,12 +22,12 @@ ANSWER_GAP_S = 0.05
 def deploy(cluster):
     names = [f"app{i}" for i in range(DEPLOYED)]
 
-    def register(host):
+    def register_all(host):
         for name in names:
-            put(host, "/v1/agent/service/register", json.dumps({"Name": name, "Port": 80}))
+            register(host, name)
 
     cluster.services = cluster.services + names
-    cluster.on_all(register)
+    cluster.on_all(register_all)
 
 
 def events(cluster):

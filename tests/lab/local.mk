@@ -2,7 +2,7 @@
 #
 # kithd in network namespaces, behind a network that can fail: lab.py is the vocabulary, switch.c
 # the network. A case_*.py is run by make check and takes some seconds; a long_*.py only by
-# contrib/check.d/lab.sh.
+# a case of contrib/check.d/.
 
 # No check_PROGRAMS: check-tiers builds only those that are tests.
 EXTRA_PROGRAMS += %D%/switch
@@ -76,6 +76,7 @@ EXTRA_DIST += %D%/agents.py %D%/compare_events.py %D%/long_events.py %D%/long_mi
 
 EXTRA_DIST += %D%/compare_serf.py %D%/compare_cluster.py %D%/compare_programs.py %D%/compare_scenes.py \
 	%D%/compare_answers.py %D%/compare_consul.py %D%/compare_link.py %D%/long_link.py %D%/sites.py
+EXTRA_DIST += %D%/long_sites.py %D%/long_sites_mixed.py
 
 EXTRA_DIST += %D%/clients.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
 	%D%/datacenter.py %D%/examples.py %D%/long_upgrade.py %D%/long_upgrade_families.py %D%/terminal.py \

@@ -1,16 +1,24 @@
 # SPDX-License-Identifier: ISC
-"""Two sites that share one link, a cluster on them, and a watch on its traffic and answers.
+"""Sites behind thin links, a cluster on them, and a watch on its traffic and answers.
+
+Link has two sites. Each host and each router is a network namespace, and the kernel carries the packets:
 
     first half of the hosts -- router -- tc tbf, each way -- router -- second half
 
-Each host and each router is a network namespace. The kernel carries the packets, not switch.c.
+Offices has any number of sites. switch.c carries the packets, because it can also delay them:
+
+    main site -- an uplink for each office -- the hosts of that office
 """
 
 import bisect
 import collections
 import concurrent.futures
+import contextlib
 import ctypes
+import functools
 import http.client
+import itertools
+import json
 import math
 import os
 import pathlib
@@ -22,9 +30,9 @@ import threading
 import time
 
 import compare_answers
-from compare_answers import API_PORT, CLONE_NEWNET, TAG, TIMEOUT_S, enter, launch, require
+from compare_answers import API_PORT, CLONE_NEWNET, TAG, TIMEOUT_S, enter, get, launch, require
 from compare_programs import built, output
-from lab import BOUND_S, Unavailable, becomes_true
+from lab import BOUND_S, Net, Unavailable, becomes_true
 
 QUEUE = "500ms"
 SETTLE_S, REST_S = 10, 20  # after the cluster has formed; the measurement at rest
@@ -96,19 +104,67 @@ class Link:
             os.close(descriptor)
 
 
+class Offices(Net):
+    """A network whose first site is the main one. The uplinks have no limit until shape() is called."""
+
+    def __init__(self, sizes, count, seed):
+        assert sum(sizes) == count
+        super().__init__(count, seed)
+        self.sites = [range(end - size + 1, end + 1)
+                      for size, end in zip(sizes, itertools.accumulate(sizes))]
+        for office, site in enumerate(self.sites):
+            for i in site:
+                self.command("place", i, office)
+
+    def shape(self, mbit, delay_ms):
+        """Sets each direction of each uplink; 0 Mbit/s is no limit."""
+        for office in range(1, len(self.sites)):
+            self.command("shape", office, round(mbit * 125000), delay_ms)
+
+    def offered(self):
+        """Returns each uplink's IP bytes in both directions, dropped packets and longest wait in ms."""
+        return [tuple(map(int, self.command("offered", office))) for office in range(1, len(self.sites))]
+
+
+def offices(*sizes):
+    """Returns the options of a Lab whose main site and offices have these numbers of hosts."""
+    return {"hosts": sum(sizes), "families": "4", "cluster": False,
+            "network": functools.partial(Offices, sizes)}
+
+
 # ---- the programs
 
 
+def send_at_once(hosts, method, path, body):
+    """Sends the request to every host before it reads the first response."""
+    with contextlib.ExitStack() as stack:
+        connections = {}
+        for host in hosts:
+            enter(host)
+            connections[host] = http.client.HTTPConnection("127.0.0.1", API_PORT, timeout=BOUND_S)
+            stack.callback(connections[host].close)
+            connections[host].connect()
+        for connection in connections.values():
+            connection.request(method, path, body[:-1], {"Content-Length": len(body)})
+        # The first daemons keep the processors busy, so only the last bytes are left to send.
+        for connection in connections.values():
+            connection.send(body[-1:].encode())
+        for host, connection in connections.items():
+            response = connection.getresponse()
+            if response.status != 200:
+                raise RuntimeError(f"{host.name} refused {path}: {response.read()[:200]!r}")
+
+
 def put(host, path, body):
-    enter(host)
-    connection = http.client.HTTPConnection("127.0.0.1", API_PORT, timeout=BOUND_S)
-    try:
-        connection.request("PUT", path, body)
-        response = connection.getresponse()
-        if response.status != 200:
-            raise RuntimeError(f"{host.name} refused {path}: {response.read()[:200]!r}")
-    finally:
-        connection.close()
+    send_at_once([host], "PUT", path, body)
+
+
+def register(host, name, port=80):
+    put(host, "/v1/agent/service/register", json.dumps({"Name": name, "Port": port}))
+
+
+def deregister(host, name):
+    put(host, f"/v1/agent/service/deregister/{name}", "")
 
 
 class Kith(compare_answers.Kith):
@@ -117,7 +173,7 @@ class Kith(compare_answers.Kith):
     @staticmethod
     def prepare(cluster):
         lab = cluster.lab
-        zones = {host: "b" if host in cluster.far else "a" for host in lab.hosts}
+        zones = {host: chr(ord("a") + i) for i, site in enumerate(cluster.sites) for host in site}
         name = "lab" if lab.authority is None else "new"  # kith init overwrites no authority
         lab.admit(lab.hosts, name=name, zones=zones if cluster.has_zones else None)
         pathlib.Path(lab.hosts[0].conf).write_text(
@@ -194,9 +250,12 @@ class Cluster:
     """Starts a daemon with an instance of web on each host, and waits until the cluster has settled."""
 
     def __init__(self, lab, program, has_zones=True, conf=""):
-        self.lab, self.program, self.has_zones, self.conf = lab, PROGRAMS[program], has_zones, conf
+        """`program` is a class such as Kith, or its name in PROGRAMS."""
+        self.lab, self.has_zones, self.conf = lab, has_zones, conf
+        self.program = PROGRAMS[program] if isinstance(program, str) else program
         self.instances = lab.hosts
-        self.far = [host for host in lab.hosts if host.index in lab.net.sites[1]]
+        self.sites = [[lab.hosts[i - 1] for i in site] for site in lab.net.sites]
+        self.far = self.sites[-1]
         self.judged, self.asked = self.program.judged(lab.hosts), self.program.asked(lab.hosts)
         self.services = ["web"]
         self.program.prepare(self)
@@ -231,6 +290,16 @@ class Cluster:
     def is_complete(self):
         return all(self.resolve(host, service) == set(self.judged)
                    for service in self.services for host in self.asked)
+
+
+def counters(hosts, *names):
+    """Returns the sums of these counters of the group "node", without starting a process."""
+    total = collections.Counter()
+    for host in hosts:
+        enter(host)
+        node = json.loads(get(API_PORT, "/kith/v1/stats?prefix=node."))["stats"]["node"]
+        total.update({name: node[name] for name in names})
+    return total
 
 
 Sample = collections.namedtuple("Sample", "when offered old_offered is_complete")

@@ -7,6 +7,9 @@
  * (10.77.x.H, fd77::x:H); counted; recorded if that direction is; the faults of (from, to) are
  * applied; written to the receiver's device, or queued until its delay is over.
  *
+ * A host may be behind the uplink of an office. A packet between two sites then leaves through the
+ * sender's uplink and enters through the receiver's. Each direction has a queue of its own.
+ *
  * The first line of standard output is "ok", the process, and a file descriptor a host: that
  * host's namespace is /proc/PROCESS/fd/DESCRIPTOR. Then each line of standard input is a command
  * and is answered by one line, "ok ..." or "error ...". Hosts count from 1, and 0 means all:
@@ -15,6 +18,9 @@
  *	count FROM TO              what FROM sent to TO so far, before faults
  *	record FROM TO             keep the datagrams that FROM sends to TO from now on
  *	replay                     send all of them once more, as they were, and keep no more
+ *	place HOST OFFICE          put the host behind that uplink; offices count from 1, 0: none
+ *	shape OFFICE RATE DELAY    bytes a second (0: no limit) and ms, in each direction
+ *	offered OFFICE             the uplink's IP bytes so far, dropped packets and longest wait in ms
  *
  * It ends with its standard input; the namespaces end with the last process in them.
  * Exit status 77: this machine does not allow it.
@@ -45,6 +51,7 @@ enum {
 	QUEUE_MAX = 65536, /* packets under way; one more is lost */
 	RECORD_MAX = 4096, /* packets kept for a replay; later ones are not */
 	READS_A_TURN = 64, /* packets of one host before the next one's turn */
+	UPLINK_QUEUE_US = 500000,
 	UNAVAILABLE = 77,
 };
 
@@ -63,6 +70,7 @@ static const char *const fault_names[FAULTS] = {
 struct packet {
 	struct kith_heap_node due; /* first, so that the heap's node is the packet */
 	uint32_t to;
+	uint32_t office; /* the uplink that it has yet to enter; 0: none */
 	size_t len;
 	uint8_t bytes[];
 };
@@ -71,6 +79,14 @@ struct packet {
 struct link {
 	uint32_t fault[FAULTS];
 	uint64_t udp, udp_bytes, tcp, tcp_bytes, other, lost; /* bytes of payload */
+};
+
+enum way { OUTBOUND, INBOUND, WAYS };
+
+struct uplink {
+	uint32_t bytes_per_s, delay_ms;
+	kith_us free_at[WAYS], longest_wait;
+	uint64_t offered_bytes, dropped;
 };
 
 /* What a packet's headers say. */
@@ -84,6 +100,8 @@ static struct {
 	uint32_t hosts;
 	int tun[HOSTS_MAX + 1], netns[HOSTS_MAX + 1];
 	struct link link[HOSTS_MAX + 1][HOSTS_MAX + 1];
+	uint32_t office[HOSTS_MAX + 1];       /* by host */
+	struct uplink uplink[HOSTS_MAX + 1]; /* by office */
 	struct kith_heap queue;
 	struct kith_rng rng;
 	bool recording;
@@ -207,12 +225,37 @@ static void deliver(uint32_t to, const uint8_t *bytes, size_t len)
 	(void)written;
 }
 
-static void send_one(struct link *l, uint32_t to, uint8_t *bytes, size_t len, size_t payload)
+/* Adds the uplink's queue and delay to *delay. Returns false if the queue is full. */
+static bool cross(uint32_t office, enum way way, size_t len, kith_us *delay)
 {
+	struct uplink *u = &net.uplink[office];
+	const kith_us now = now_us();
+	kith_us wait = u->free_at[way] > now ? u->free_at[way] - now : 0;
+
+	u->offered_bytes += len;
+	if (wait > UPLINK_QUEUE_US) {
+		u->dropped++;
+		return false;
+	}
+	if (u->bytes_per_s != 0)
+		wait += (kith_us)len * 1000000 / u->bytes_per_s;
+	if (wait > u->longest_wait)
+		u->longest_wait = wait;
+	u->free_at[way] = now + wait;
+	*delay += wait + (kith_us)u->delay_ms * 1000;
+	return true;
+}
+
+static void send_one(uint32_t from, uint32_t to, uint8_t *bytes, size_t len, size_t payload)
+{
+	struct link *l = &net.link[from][to];
+	const bool is_far = net.office[from] != net.office[to];
+	const uint32_t leaves = is_far ? net.office[from] : 0, enters = is_far ? net.office[to] : 0;
 	uint32_t jitter_us = l->fault[JITTER] * 1000;
 	kith_us delay = (kith_us)l->fault[DELAY] * 1000;
 
-	if (chance(l->fault[LOSS]) || net.queue.count == QUEUE_MAX) {
+	if (chance(l->fault[LOSS]) || net.queue.count == QUEUE_MAX ||
+	    (leaves != 0 && !cross(leaves, OUTBOUND, len, &delay))) {
 		l->lost++;
 		return;
 	}
@@ -220,10 +263,14 @@ static void send_one(struct link *l, uint32_t to, uint8_t *bytes, size_t len, si
 		corrupt(bytes + payload, len - payload);
 	if (jitter_us > 0)
 		delay += kith_rng_below(&net.rng, jitter_us);
-	if (delay > 0)
-		kith_heap_set(&net.queue, &keep(to, bytes, len)->due, now_us() + delay);
-	else
+	if (delay > 0 || enters != 0) {
+		struct packet *p = keep(to, bytes, len);
+
+		p->office = enters;
+		kith_heap_set(&net.queue, &p->due, now_us() + delay);
+	} else {
 		deliver(to, bytes, len);
+	}
 }
 
 static bool covers(uint32_t named, uint32_t host)
@@ -254,8 +301,8 @@ static void forward(uint32_t from, uint8_t *bytes, size_t len)
 		return;
 	}
 	if (chance(l->fault[DUPLICATE]))
-		send_one(l, s.to, bytes, len, s.payload);
-	send_one(l, s.to, bytes, len, s.payload);
+		send_one(from, s.to, bytes, len, s.payload);
+	send_one(from, s.to, bytes, len, s.payload);
 }
 
 static void read_host(uint32_t from)
@@ -277,9 +324,16 @@ static void deliver_due(void)
 
 	while ((first = kith_heap_first(&net.queue)) != NULL && first->at <= now_us()) {
 		struct packet *p = (struct packet *)first;
+		kith_us delay = 0;
 
 		kith_heap_stop(&net.queue, first);
-		deliver(p->to, p->bytes, p->len);
+		if (p->office == 0) {
+			deliver(p->to, p->bytes, p->len);
+		} else if (cross(p->office, INBOUND, p->len, &delay)) {
+			p->office = 0;
+			kith_heap_set(&net.queue, &p->due, now_us() + delay);
+			continue;
+		}
 		free(p);
 	}
 }
@@ -345,6 +399,33 @@ static bool replay(void)
 	return true;
 }
 
+static bool obey_uplink(const char *line)
+{
+	char verb[16] = "";
+	uint32_t which = 0, first = 0, second = 0;
+	int words = sscanf(line, "%15s %" SCNu32 " %" SCNu32 " %" SCNu32, verb, &which, &first, &second);
+	struct uplink *u;
+
+	if (which == 0 || which > net.hosts)
+		return false;
+	u = &net.uplink[which];
+	if (words == 2 && strcmp(verb, "offered") == 0) {
+		printf("ok %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", u->offered_bytes, u->dropped,
+		       (uint64_t)u->longest_wait / 1000);
+		return true;
+	}
+	if (words == 3 && strcmp(verb, "place") == 0 && first <= net.hosts) {
+		net.office[which] = first;
+	} else if (words == 4 && strcmp(verb, "shape") == 0) {
+		u->bytes_per_s = first;
+		u->delay_ms = second;
+	} else {
+		return false;
+	}
+	puts("ok");
+	return true;
+}
+
 static bool obey(const char *line)
 {
 	char verb[16] = "", name[16] = "";
@@ -377,7 +458,7 @@ static bool read_commands(void)
 	text[len] = '\0';
 	while ((end = strchr(line, '\n')) != NULL) {
 		*end = '\0';
-		if (!obey(line))
+		if (!obey(line) && !obey_uplink(line))
 			printf("error %s\n", line);
 		line = end + 1;
 	}
