@@ -3,13 +3,14 @@
 #include "sim/command.h"
 
 #include "sim/scorecard/cell.h"
+#include "sim/scorecard/sites.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { RUNS_MAX = 100, NAME_COLUMNS = 32, FIGURE_COLUMNS = 18 };
+enum { RUNS_MAX = 100, NAME_COLUMNS = 32, FIGURE_COLUMNS = 18, CELLS = GRID_PRODUCT + SITES_CELLS };
 
 const struct sim_flag sim_scorecard_flags[] = {
 	{"seed", "N", "first seed (default 1)"},
@@ -20,6 +21,17 @@ const struct sim_flag sim_scorecard_flags[] = {
 	{NULL, NULL, NULL},
 };
 
+/* The cells of sites.h follow those of the product, and patterns select them too. */
+static struct grid_cell cell_at(uint32_t index)
+{
+	struct grid_cell cell = {.is_in_grid = true};
+
+	if (index < GRID_PRODUCT)
+		return grid_cell_at(index);
+	snprintf(cell.name, sizeof(cell.name), "%s", sites_name(index - GRID_PRODUCT));
+	return cell;
+}
+
 /* A pattern selects among the grid, and a full name among the whole product. */
 static bool matches(const char *pattern, const struct grid_cell *cell)
 {
@@ -27,12 +39,12 @@ static bool matches(const char *pattern, const struct grid_cell *cell)
 	       (cell->is_in_grid && fnmatch(pattern, cell->name, 0) == 0);
 }
 
-static bool choose_cells(const char *pattern, bool is_chosen[GRID_PRODUCT])
+static bool choose_cells(const char *pattern, bool is_chosen[CELLS])
 {
 	bool has_match = false;
 
-	for (uint32_t i = 0; i < GRID_PRODUCT; i++) {
-		const struct grid_cell cell = grid_cell_at(i);
+	for (uint32_t i = 0; i < CELLS; i++) {
+		const struct grid_cell cell = cell_at(i);
 
 		if (matches(pattern, &cell))
 			has_match = is_chosen[i] = true;
@@ -61,13 +73,17 @@ static void print_headings(void)
 	putchar('\n');
 }
 
-static void print_row(const struct grid_cell *cell, uint64_t seed, uint64_t runs, bool is_traced)
+static void print_row(uint32_t index, uint64_t seed, uint64_t runs, bool is_traced)
 {
+	const struct grid_cell cell = cell_at(index);
 	double figures[RUNS_MAX][SCORE_FIGURE_COUNT];
 
 	for (uint64_t run = 0; run < runs; run++)
-		cell_run(cell, seed + run, is_traced, figures[run]);
-	printf("%-*s", NAME_COLUMNS, cell->name);
+		if (index < GRID_PRODUCT)
+			cell_run(&cell, seed + run, is_traced, figures[run]);
+		else
+			sites_run(index - GRID_PRODUCT, seed + run, is_traced, figures[run]);
+	printf("%-*s", NAME_COLUMNS, cell.name);
 	for (int figure = 0; figure < SCORE_FIGURE_COUNT; figure++) {
 		const int decimals = figure < SCORE_SENT || figure == SCORE_BEHIND;
 		double values[RUNS_MAX] = {0};
@@ -86,7 +102,7 @@ static void print_row(const struct grid_cell *cell, uint64_t seed, uint64_t runs
 
 enum sim_exit sim_cmd_scorecard(const struct sim_args *a)
 {
-	bool is_chosen[GRID_PRODUCT] = {false};
+	bool is_chosen[CELLS] = {false};
 	uint64_t seed, runs;
 
 	if (!sim_args_number(a, "seed", 0, UINT64_MAX, 1, &seed) ||
@@ -99,13 +115,13 @@ enum sim_exit sim_cmd_scorecard(const struct sim_args *a)
 			return SIM_USAGE;
 	if (!sim_args_has(a, "list"))
 		print_headings();
-	for (uint32_t i = 0; i < GRID_PRODUCT; i++) {
-		const struct grid_cell cell = grid_cell_at(i);
+	for (uint32_t i = 0; i < CELLS; i++) {
+		const struct grid_cell cell = cell_at(i);
 
 		if (is_chosen[i] && sim_args_has(a, "list"))
 			puts(cell.name);
 		else if (is_chosen[i])
-			print_row(&cell, seed, runs, sim_args_has(a, "trace"));
+			print_row(i, seed, runs, sim_args_has(a, "trace"));
 	}
 	return SIM_HELD;
 }

@@ -59,6 +59,8 @@ libkith_sim_la_SOURCES = \
 	%D%/scorecard/grid.h \
 	%D%/scorecard/score.c \
 	%D%/scorecard/score.h \
+	%D%/scorecard/sites.c \
+	%D%/scorecard/sites.h \
 	%D%/swarm/marks.c \
 	%D%/swarm/marks.h \
 	%D%/swarm/swarm.c \

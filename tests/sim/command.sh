@@ -102,17 +102,18 @@ check "another seed is another run" test "$("$sim" run --seed 2 "$tmp/stat.scn")
 check "an unknown cell of the scorecard is a usage error" exits 2 "$sim" scorecard 'flood/*'
 check "that names the pattern" says "'flood/*' matches no cell"
 # The five columns have 13, 8, 3, 2 and 2 values, which make 267 pairs.
-pairs=$("$sim" scorecard --list | awk -F/ '{ for (a = 1; a < 5; a++) for (b = a + 1; b <= 5; b++) print $a, $b }')
+pairs=$("$sim" scorecard --list '*/*/*' |
+	awk -F/ '{ for (a = 1; a < 5; a++) for (b = a + 1; b <= 5; b++) print $a, $b }')
 check "the grid has every pair of values" test "$(echo "$pairs" | sort -u | wc -l)" -eq 267
 check "a cell outside the grid runs too" exits 0 "$sim" scorecard --clear none/sound/20/zones/all \
 	kill/sound/20/flat/few
 check "without an event, no answer is wrong or changes" grep -E '^none[^ ]*( +0.0/0.0/0.0){3} ' "$tmp/out"
 check "a killed instance is named briefly, and leaves once" \
 	grep -E '^kill[^ ]* +(0[.][1-9]/?){3} +0.0/0.0/0.0 +0.9/0.9/0.9 ' "$tmp/out"
-echo 'a 1/2/3 0/0/0 0/0/0 100/100/100 9/9/9 0/0/0 0/0/0' >"$tmp/recorded"
+echo 'a 1/2/3 0/0/0 0/0/0 100/100/100 9/9/9 0/0/0 0/0/0 0/0/0' >"$tmp/recorded"
 compare() { echo "$1" | awk -f "$top_srcdir/tests/sim/scorecard.awk" "$tmp/recorded" -; }
-check "figures within their spread pass" exits 0 compare 'a 1/5/9 0/0.5/1 0/0/0 0/110/200 1/1/1 0/0/0 0/0/0'
-check "a slower answer fails" exits 1 compare 'a 1/5.1/9 0/0/0 0/0/0 100/100/100 9/9/9 0/0/0 0/0/0'
-check "more traffic fails" exits 1 compare 'a 1/2/3 0/0/0 0/0/0 100/111/111 9/9/9 0/0/0 0/0/0'
-check "a cell without a record fails" exits 1 compare 'b 0/0/0 0/0/0 0/0/0 0/0/0 0/0/0 0/0/0 0/0/0'
+check "figures within their spread pass" exits 0 compare 'a 1/5/9 0/0.5/1 0/0/0 0/110/200 1/1/1 0/0/0 0/0/0 0/0/0'
+check "a slower answer fails" exits 1 compare 'a 1/5.1/9 0/0/0 0/0/0 100/100/100 9/9/9 0/0/0 0/0/0 0/0/0'
+check "more traffic fails" exits 1 compare 'a 1/2/3 0/0/0 0/0/0 100/111/111 9/9/9 0/0/0 0/0/0 0/0/0'
+check "a cell without a record fails" exits 1 compare 'b 0/0/0 0/0/0 0/0/0 0/0/0 0/0/0 0/0/0 0/0/0 0/0/0'
 done_testing

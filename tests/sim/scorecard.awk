@@ -4,18 +4,18 @@
 #
 # A figure has worsened if its new median is above the recorded worst by more than the recorded spread.
 # A few seeds can understate the spread, so it counts as at least a tenth of the worst, and as at least
-# half a second, half a change or 2 KB.
+# half a second, half a change, 2 KB or two suspicions.
 
 function bound(recorded, column,    runs, spread, least) {
 	split(recorded, runs, "/")
 	spread = runs[3] - runs[1]
-	least = headings[column] ~ /_kb$/ ? 2 : 0.5
+	least = headings[column] ~ /_kb$|suspicions/ ? 2 : 0.5
 	if (spread < runs[3] / 10)
 		spread = runs[3] / 10
 	return runs[3] + (spread < least ? least : spread)
 }
 
-BEGIN { columns = split("cell named_s missing_s changes sent_kb received_kb link_kb behind_s", headings) }
+BEGIN { columns = split("cell named_s missing_s changes sent_kb received_kb link_kb behind_s suspicions", headings) }
 /^#/ { next }
 FILENAME == ARGV[1] { rows[$1] = $0; next }
 

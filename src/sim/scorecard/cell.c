@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/scorecard/cell.h"
 
-#include "sim/world/answers.h"
 #include "sim/world/claims.h"
 #include "sim/world/cpu.h"
 #include "sim/world/faults.h"
@@ -55,12 +54,6 @@ static void start_host(const struct grid_cell *cell, struct cluster *c, uint32_t
 		cluster_join(c, host, 1);
 }
 
-static void rely(void *ctx, struct cluster_node *n, const struct kith_event *e)
-{
-	(void)ctx;
-	answers_rely(n, cluster_clock(n->cluster, n->index), e);
-}
-
 /* Registers the many instances of one release, or withdraws them if port is 0. */
 static void offer_release(const struct grid_cell *cell, struct cluster *c, int release,
 			  uint16_t port)
@@ -81,15 +74,8 @@ static void offer_release(const struct grid_cell *cell, struct cluster *c, int r
 static struct cluster *form_cluster(const struct grid_cell *cell, uint64_t seed)
 {
 	static const char *const zones[] = {"main", "second", "office"};
-	struct cluster_opts o;
-	struct cluster *c;
+	struct cluster *c = score_cluster(cell->hosts, seed, cell->name);
 
-	cluster_opts_init(&o, seed);
-	o.trace = o.check = o.diary = o.watch = false;
-	o.ask_us = KITH_SECOND;
-	c = cluster_new(cell->hosts, &o);
-	c->where = cell->name;
-	c->on_event = rely;
 	for (uint32_t host = 0; host < c->count; host++) {
 		if (cell->has_zones)
 			cluster_zone(c, host, zones[site_of(c, host)]);
@@ -278,14 +264,6 @@ static void recover(struct cluster *c, enum grid_event event)
 		cluster_heal(c);
 }
 
-static void start_trace(struct cluster *c)
-{
-	c->opts.trace = c->opts.echo = true;
-	for (uint32_t host = 0; host < c->count; host++)
-		if (cluster_is_running(c, host))
-			kith_node_trace(cluster_node(c, host), true);
-}
-
 void cell_run(const struct grid_cell *cell, uint64_t seed, bool is_traced,
 	      double figures[SCORE_FIGURE_COUNT])
 {
@@ -296,13 +274,11 @@ void cell_run(const struct grid_cell *cell, uint64_t seed, bool is_traced,
 	set_background(c, cell->background);
 	if (cell->event == GRID_BACKLOG)
 		build_backlog(cell, c);
-	if (is_traced)
-		start_trace(c);
-	s = score_begin(c);
+	s = score_begin(c, is_traced);
 	recover_at = cluster_now(c) + event_us;
 	strike(cell, c, s);
 	if (grid_changes_services(cell->event))
-		score_await_records(s);
+		score_await(s, cluster_have_equal_roots);
 	score_run(s, recover_at - cluster_now(c));
 	recover(c, cell->event);
 	score_run(s, recovery_us);

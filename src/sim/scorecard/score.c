@@ -25,8 +25,8 @@ struct host {
 
 struct score {
 	struct cluster *cluster;
-	uint64_t changes;
-	bool is_behind;
+	uint64_t changes, suspicions;
+	score_goal *goal; /* NULL once it has held */
 	uint32_t behind_samples;
 	struct host hosts[];
 };
@@ -62,8 +62,7 @@ static void read_answer(struct score *s, uint32_t host)
 	s->hosts[host].is_right = false;
 	for (uint32_t owner = 0; owner < c->count; owner++) {
 		struct pair *p = &s->hosts[host].pairs[owner];
-		const bool is_named = has_instance(c, owner) &&
-				      answers_find(&c->nodes[host], owner, SCORE_SERVICE).port != 0;
+		const bool is_named = answers_find(&c->nodes[host], owner, SCORE_SERVICE).port != 0;
 
 		s->changes += is_named != p->is_named;
 		p->is_named = is_named;
@@ -88,12 +87,34 @@ static void sample(struct score *s, uint32_t host)
 	}
 }
 
-struct score *score_begin(struct cluster *c)
+static void rely(void *ctx, struct cluster_node *n, const struct kith_event *e)
+{
+	(void)ctx;
+	answers_rely(n, cluster_clock(n->cluster, n->index), e);
+}
+
+/* The checker stays off, because it would consume the changes of the answers. */
+struct cluster *score_cluster(uint32_t hosts, uint64_t seed, const char *name)
+{
+	struct cluster_opts o;
+	struct cluster *c;
+
+	cluster_opts_init(&o, seed);
+	o.trace = o.check = o.diary = o.watch = false;
+	o.ask_us = KITH_SECOND;
+	c = cluster_new(hosts, &o);
+	c->where = name;
+	c->on_event = rely;
+	return c;
+}
+
+struct score *score_begin(struct cluster *c, bool is_traced)
 {
 	struct score *s = calloc(1, sizeof(*s) + c->count * sizeof(s->hosts[0]));
 
 	assert(s != NULL);
 	s->cluster = c;
+	c->opts.trace = c->opts.echo = is_traced;
 	for (uint32_t host = 0; host < c->count; host++) {
 		struct host *h = &s->hosts[host];
 
@@ -102,6 +123,8 @@ struct score *score_begin(struct cluster *c)
 		h->is_judged = cluster_is_running(c, host);
 		if (h->is_judged)
 			read_answer(s, host);
+		if (h->is_judged && is_traced)
+			kith_node_trace(cluster_node(c, host), true);
 		c->net.hosts[host].wire_bytes_from = c->net.hosts[host].wire_bytes_to = 0;
 	}
 	s->changes = c->net.links[SCORE_LINK].offered_bytes = 0;
@@ -113,25 +136,28 @@ void score_keep_up(struct score *s, uint32_t host)
 	s->hosts[host].is_kept_up = true;
 }
 
-void score_await_records(struct score *s)
+void score_await(struct score *s, score_goal *goal)
 {
-	s->is_behind = true;
+	s->goal = goal;
 }
 
 void score_run(struct score *s, kith_us during_us)
 {
 	struct cluster *c = s->cluster;
+	const uint64_t suspicions_before = CLUSTER_TOTAL(c, suspicions_sent);
 
 	for (uint32_t host = 0; host < c->count; host++)
 		read_truth(s, host);
 	for (; during_us > 0; during_us -= sample_us) {
 		cluster_run(c, sample_us);
-		s->is_behind = s->is_behind && !cluster_have_equal_roots(c);
-		s->behind_samples += s->is_behind;
+		if (s->goal != NULL && s->goal(c))
+			s->goal = NULL;
+		s->behind_samples += s->goal != NULL;
 		for (uint32_t host = 0; host < c->count; host++)
 			if (s->hosts[host].is_judged && is_awake(c, host))
 				sample(s, host);
 	}
+	s->suspicions += CLUSTER_TOTAL(c, suspicions_sent) - suspicions_before;
 }
 
 static void raise_to(double *figure, double value)
@@ -167,5 +193,6 @@ void score_end(struct score *s, double figures[SCORE_FIGURE_COUNT])
 	figures[SCORE_CHANGES] = (double)s->changes / judged;
 	figures[SCORE_LINK_KB] = (double)c->net.links[SCORE_LINK].offered_bytes / 1000;
 	figures[SCORE_BEHIND] = s->behind_samples * sample_s;
+	figures[SCORE_SUSPICIONS] = (double)s->suspicions;
 	free(s);
 }
