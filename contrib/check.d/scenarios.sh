@@ -19,5 +19,5 @@ for file in "$top_srcdir"/tests/scenario/*.scn "$top_srcdir"/tests/scenario/long
 done
 check "the seeds after those of tests/sim/swarm.sh hold" "$sim" swarm --clear --seed 31 --count 20
 check "a swarm in which the wait for a lost event outlasts 60 periods" \
-	"$sim" swarm --clear --same-key --seed 11164
+	"$sim" swarm --clear --same-key --one-link --seed 11164
 done_testing

@@ -20,6 +20,7 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"log", NULL, "print each plan, fault and result"},
 	{"trace", NULL, "also print every decision of every node"},
 	{"same-key", NULL, "leave out the rotations of the cluster key"},
+	{"one-link", NULL, "leave out the offices with links of their own, and the steady churn"},
 	{"life", NULL, "run only the second half: restarts, clock steps, expiry and expulsion"},
 	{"no-readiness", NULL, "run only the first half, with nodes that do not judge their readiness"},
 	{"marks", NULL, "list the rare branches that no seed reached"},
@@ -40,13 +41,14 @@ struct order {
 	kith_us at_most;
 	bool tells;
 	struct look look;
-	bool is_clear, keeps_key, is_only_life, lacks_readiness;
+	bool is_clear, keeps_key, has_one_link, is_only_life, lacks_readiness;
 };
 
 static bool read_order(const struct sim_args *a, struct order *o)
 {
 	o->is_clear = sim_args_has(a, "clear");
 	o->keeps_key = sim_args_has(a, "same-key");
+	o->has_one_link = sim_args_has(a, "one-link");
 	o->is_only_life = sim_args_has(a, "life");
 	o->lacks_readiness = sim_args_has(a, "no-readiness");
 	o->tells = sim_args_has(a, "log") || sim_args_has(a, "trace");
@@ -73,11 +75,13 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 				o->seconds);
 	if (o->keeps_key)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --same-key");
+	if (o->has_one_link)
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --one-link");
 	if (o->lacks_readiness)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --no-readiness");
 	if (o->is_clear)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --clear");
-	swarm_plan(&plan, seed, (uint32_t)o->hosts, (kith_us)o->seconds * KITH_SECOND);
+	swarm_plan(&plan, seed, (uint32_t)o->hosts, (kith_us)o->seconds * KITH_SECOND, o->has_one_link);
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
 	plan.has_readiness = !o->lacks_readiness;

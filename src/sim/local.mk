@@ -65,6 +65,8 @@ libkith_sim_la_SOURCES = \
 	%D%/swarm/marks.h \
 	%D%/swarm/swarm.c \
 	%D%/swarm/swarm.h \
+	%D%/swarm/swarm_churn.c \
+	%D%/swarm/swarm_churn.h \
 	%D%/swarm/swarm_fault.c \
 	%D%/swarm/swarm_fault.h \
 	%D%/swarm/swarm_life.c \

@@ -21,8 +21,8 @@ hash_of() {
 	"$sim" swarm --seed "$1" --log | sed -n 's/.* hash \([0-9a-f]*\)$/\1/p'
 }
 
-# A rotation, or the syncs of unready hosts, would lead these seeds past the fault that each once found.
-found_by() { "$sim" swarm --clear --same-key --no-readiness --seed "$1"; }
+# A rotation, offices, or the syncs of unready hosts, would lead these seeds past the fault that each once found.
+found_by() { "$sim" swarm --clear --same-key --one-link --no-readiness --seed "$1"; }
 
 check "thirty seeds hold" "$sim" swarm --clear --seed 1 --count 30
 check "a cluster without zones learns that half of it is 1.3 s away" found_by 7510107
@@ -33,7 +33,7 @@ check "an expired suspicion makes nobody a suspect" found_by 84054
 check "a snapshot loads although an entry has lost its owner" found_by 8429708
 check "a first probe into another zone allows for a slow link within it" found_by 9130554
 check "a host joins soon after its seed has given it the key" \
-	"$sim" swarm --clear --no-readiness --seed 9230824
+	"$sim" swarm --clear --one-link --no-readiness --seed 9230824
 check "a site that lost power fetches its missed events without waiting for digests" \
 	"$sim" run --clear --seed 102 "$top_srcdir/tests/scenario/thin_link.scn"
 check "a starved host finds a killed daemon behind its killed successor" \

@@ -10,6 +10,7 @@
 #include "sim/world/report.h"
 #include "sim/world/rotation.h"
 #include "sim/world/stability.h"
+#include "sim/swarm/swarm_churn.h"
 #include "sim/swarm/swarm_fault.h"
 #include "sim/world/watch.h"
 
@@ -271,12 +272,13 @@ static void recover(struct run *run)
 {
 	struct cluster *c = run->swarm.cluster;
 
-	if (run->swarm.plan->behind_link == 0)
+	if (run->swarm.plan->links == 0)
 		return;
 	if (cluster_try_wait(c, SWARM_QUIET, is_sound, NULL))
 		cluster_run(c, conditions_recovery_us(c) + 2 * STABILITY_WINDOW * KITH_SECOND);
-	swarm_say(&run->swarm, "the link loses its limits");
-	c->net.links[SWARM_LINK].shape = (struct link_shape){0};
+	swarm_say(&run->swarm, "the links lose their limits");
+	for (int i = 0; i < run->swarm.plan->links; i++)
+		c->net.links[SWARM_LINK + i].shape = (struct link_shape){0};
 }
 
 /* Until all agree and go on to do so; how long it took. */
@@ -423,9 +425,10 @@ static void open_cluster(struct run *run, const struct swarm_plan *p, const stru
 	run->swarm.cluster = c;
 	c->nodes[0].ready_inputs = KITH_READY_FIRST;
 	set_zones(&run->swarm);
-	c->net.links[SWARM_LINK].shape = p->link;
+	for (int i = 0; i < p->links; i++)
+		c->net.links[SWARM_LINK + i].shape = p->link;
 	for (uint32_t i = 0; i < p->hosts; i++)
-		c->net.hosts[i].link = (p->behind_link >> i & 1) != 0 ? SWARM_LINK : 0;
+		c->net.hosts[i].link = p->link_of[i];
 	c->on_event = on_event;
 	c->on_end = on_end;
 	c->on_event_ctx = run;
@@ -467,6 +470,7 @@ void swarm_run(const struct swarm_plan *plan, bool tells, const struct look *loo
 	swarm_knob(&run->swarm.replays, plan->seed, "what is replayed");
 	swarm_faults_begin(&run->swarm);
 	start_all(run);
+	swarm_churn_begin(&run->swarm);
 	while (cluster_now(c) < end) {
 		const kith_us next = swarm_faults_next(&run->swarm);
 
@@ -474,6 +478,7 @@ void swarm_run(const struct swarm_plan *plan, bool tells, const struct look *loo
 		swarm_faults_run(&run->swarm);
 	}
 	swarm_faults_stop(&run->swarm);
+	swarm_churn_end(&run->swarm);
 	recover(run);
 	result->healed_us = heal(run);
 	stay_quiet(run, end);

@@ -12,6 +12,7 @@
  * (sim/world/stability.h).
  *
  * From there on it is claimed that
+ *	- the hosts catch up on each other's services while any churn goes on (sim/swarm/swarm_churn.h);
  *	- within SWARM_BOUND all live hosts have joined, hold each other for alive, agree on everybody
  *	  else, and have one root digest;
  *	- whoever was revoked has ended, and is listed by nobody;

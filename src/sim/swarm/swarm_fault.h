@@ -40,6 +40,7 @@ struct swarm {
 	struct swarm_forgot {
 		uint32_t epoch, seq;
 	} forgot[SWARM_HOSTS_MAX][SWARM_HOSTS_MAX];
+	struct kith_rng churn;
 	/* Some datagrams of before. */
 	struct kith_rng replays;
 	struct swarm_old {

@@ -98,7 +98,7 @@ static void draw_faults(struct swarm_plan *p)
 	}
 	if (p->planes < 2)
 		p->gaps[SWARM_PLANE] = 0;
-	if (p->behind_link == 0)
+	if (p->links == 0)
 		p->gaps[SWARM_OUTAGE] = 0;
 }
 
@@ -118,6 +118,17 @@ static void draw_zones(struct swarm_plan *p)
 		p->zone_of[i] = (uint8_t)(1 + swarm_up_to(&r, p->zones - 1));
 }
 
+/* An office's packets may cross two links, which then share the longest delay. */
+static void draw_link_shape(struct swarm_plan *p, struct kith_rng *r)
+{
+	const kith_us crossed = p->links > 1 ? 2 : 1;
+
+	p->link.bytes_per_s = p->hosts * (CONDITIONS_BYTES_PER_HOST_S + (uint32_t)swarm_up_to(r, 40000));
+	p->link.queue_us = swarm_between(r, 20 * KITH_MS,
+					 swarm_chance(r, 50) ? 100 * KITH_MS : KITH_SECOND / crossed);
+	p->link.delay_us = swarm_up_to(r, 1500 * KITH_MS / crossed - p->link.queue_us);
+}
+
 /* Behind the link is one zone, or any share of the hosts. */
 static void draw_link(struct swarm_plan *p)
 {
@@ -130,14 +141,40 @@ static void draw_link(struct swarm_plan *p)
 	percent = p->zones > 1 && swarm_chance(&r, 70) ? 0 : (uint32_t)swarm_between(&r, 1, 60);
 	for (uint32_t i = 0; i < p->hosts; i++)
 		if (percent != 0 ? swarm_chance(&r, percent) : p->zone_of[i] == 1)
-			p->behind_link |= UINT64_C(1) << i;
-	p->link.bytes_per_s = p->hosts * (CONDITIONS_BYTES_PER_HOST_S + (uint32_t)swarm_up_to(&r, 40000));
-	p->link.queue_us =
-		swarm_between(&r, 20 * KITH_MS, swarm_chance(&r, 50) ? 100 * KITH_MS : KITH_SECOND);
-	p->link.delay_us = swarm_up_to(&r, 1500 * KITH_MS - p->link.queue_us);
+			p->links = p->link_of[i] = 1;
+	draw_link_shape(p, &r);
 }
 
-void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us faults_for)
+/* Puts the first hosts into a main site, and the rest into offices with a zone and a link each.
+ * Unless the number of hosts is given, the offices come on top of it. */
+static bool draw_offices(struct swarm_plan *p, bool is_size_given)
+{
+	const uint32_t most = is_size_given ? p->hosts : SWARM_HOSTS_MAX;
+	struct kith_rng r;
+	uint32_t host, offices;
+
+	swarm_knob(&r, p->seed, "offices");
+	if (swarm_chance(&r, 80))
+		return false;
+	offices = (uint32_t)swarm_between(&r, 2, swarm_chance(&r, 50) ? 4 : SWARM_OFFICES_MAX);
+	host = (uint32_t)swarm_between(&r, 1, p->hosts / 2);
+	memset(p->zone_of, 1, sizeof(p->zone_of));
+	while (p->links < offices && host < most) {
+		p->links++;
+		for (int64_t left = swarm_between(&r, 1, SWARM_OFFICE_HOSTS_MAX);
+		     left > 0 && host < most; left--, host++) {
+			p->zone_of[host] = 1 + p->links;
+			p->link_of[host] = p->links;
+		}
+	}
+	p->zones = 1 + p->links;
+	p->hosts = is_size_given ? p->hosts : host;
+	draw_link_shape(p, &r);
+	return true;
+}
+
+void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us faults_for,
+		bool has_one_link)
 {
 	struct kith_rng r;
 
@@ -152,6 +189,13 @@ void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us fau
 	swarm_knob(&r, seed, "profile");
 	p->profile = swarm_chance(&r, 70) ? KITH_PROFILE_LAN
 					  : (enum kith_profile)kith_rng_below(&r, KITH_PROFILE_COUNT);
+	if (has_one_link || !draw_offices(p, hosts != 0)) {
+		draw_zones(p);
+		draw_link(p);
+	}
+	swarm_knob(&r, seed, "churn");
+	if (!has_one_link && swarm_chance(&r, 30))
+		p->churn_gap_us = swarm_between(&r, 200 * KITH_MS, 3 * KITH_SECOND);
 	swarm_knob(&r, seed, "planes");
 	p->planes = swarm_chance(&r, 25) ? 2 : 1;
 	swarm_knob(&r, seed, "check");
@@ -164,8 +208,6 @@ void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us fau
 	p->start_within = swarm_chance(&r, 50) ? 0 : swarm_up_to(&r, p->faults_for);
 	swarm_knob(&r, seed, "weather");
 	swarm_weather(&r, &p->weather);
-	draw_zones(p);
-	draw_link(p);
 	swarm_knob(&r, seed, "stay down");
 	p->stay_down_percent = swarm_chance(&r, 50) ? 0 : (uint32_t)swarm_between(&r, 10, 100);
 	draw_faults(p);
@@ -184,15 +226,20 @@ void swarm_plan_text(const struct swarm_plan *p, char text[SWARM_PLAN_TEXT])
 			   p->planes, p->planes > 1 ? "s" : "", (double)w->delay_us / 1e3,
 			   (double)w->jitter_us / 1e3, w->loss_ppm / 1e4, w->duplicate_ppm / 1e4,
 			   w->corrupt_ppm / 1e4, w->reorder_ppm / 1e4);
-	uint32_t f;
+	uint32_t f, behind_links = 0;
 
+	for (uint32_t i = 0; i < p->hosts; i++)
+		behind_links += p->link_of[i] != 0;
 	if (p->zones > 0 && len > 0 && len < SWARM_PLAN_TEXT)
 		len += snprintf(text + len, (size_t)(SWARM_PLAN_TEXT - len), " %u zones, %.1f ms apart;",
 				p->zones, (double)p->zone_delay_us / 1e3);
-	if (p->behind_link != 0 && len > 0 && len < SWARM_PLAN_TEXT)
+	if (p->churn_gap_us > 0 && len > 0 && len < SWARM_PLAN_TEXT)
+		len += snprintf(text + len, (size_t)(SWARM_PLAN_TEXT - len), " a change every %.1f s;",
+				(double)p->churn_gap_us / 1e6);
+	if (p->links > 0 && len > 0 && len < SWARM_PLAN_TEXT)
 		len += snprintf(text + len, (size_t)(SWARM_PLAN_TEXT - len),
-				" %d hosts behind %u B/s, %.0f+%.0f ms;", __builtin_popcountll(p->behind_link),
-				p->link.bytes_per_s, (double)p->link.delay_us / 1e3,
+				" %u hosts behind %u link%s of %u B/s, %.0f+%.0f ms;", behind_links, p->links,
+				p->links > 1 ? "s" : "", p->link.bytes_per_s, (double)p->link.delay_us / 1e3,
 				(double)p->link.queue_us / 1e3);
 	for (f = 0; f < SWARM_FAULT_COUNT && len > 0 && len < SWARM_PLAN_TEXT; f++)
 		if (p->gaps[f] != 0)

@@ -9,7 +9,8 @@
 #include "base/rng.h"
 #include "sim/world/net.h"
 
-enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLAN_TEXT = 832 };
+enum { SWARM_HOSTS_MIN = 2, SWARM_HOSTS_MAX = 64, SWARM_ZONES_MAX = 6, SWARM_PLAN_TEXT = 896 };
+enum { SWARM_OFFICES_MAX = 10, SWARM_OFFICE_HOSTS_MAX = 5 };
 
 /* What can strike. Columns: name, text, most times that one plan has it, meaning. */
 #define SWARM_FAULTS(X) \
@@ -70,8 +71,10 @@ struct swarm_plan {
 	uint8_t zones;         /* that certificates name; 0: none */
 	kith_us zone_delay_us; /* of what crosses them, on top */
 	uint8_t zone_of[SWARM_HOSTS_MAX]; /* 1 to zones */
-	uint64_t behind_link;  /* bit i: host i is behind the shared link; 0: there is none */
-	struct link_shape link;
+	uint8_t links;         /* that hosts share; outages strike the first */
+	uint8_t link_of[SWARM_HOSTS_MAX]; /* 1 to links; 0: none */
+	struct link_shape link; /* of each */
+	kith_us churn_gap_us;  /* between two changes of a service that go on after the faults; 0: none */
 	kith_us gaps[SWARM_FAULT_COUNT]; /* mean time between two; 0: never */
 	uint32_t stay_down_percent;      /* of those who are down at the end of the faults */
 };
@@ -85,8 +88,9 @@ int64_t swarm_up_to(struct kith_rng *r, int64_t max);
 bool swarm_chance(struct kith_rng *r, uint32_t percent);
 void swarm_weather(struct kith_rng *r, struct net_weather *w);
 
-/* hosts, faults_for: where not 0, instead of what is drawn. */
-void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us faults_for);
+/* hosts, faults_for: where not 0, instead of what is drawn. has_one_link leaves out offices and churn. */
+void swarm_plan(struct swarm_plan *p, uint64_t seed, uint32_t hosts, kith_us faults_for,
+		bool has_one_link);
 /* The plan in one line. */
 void swarm_plan_text(const struct swarm_plan *p, char text[SWARM_PLAN_TEXT]);
 

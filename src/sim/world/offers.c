@@ -130,37 +130,37 @@ static bool is_same(const struct kith_service *a, const struct kith_service *b)
 
 /* What the observer lists of this host, beginning there, but for what is left of a life before; its own
  * list is in the same order. */
-static bool next_of(struct cluster *c, uint32_t observer, uint32_t who, uint64_t *cursor,
-		    struct kith_service *s)
+static bool next_of(struct cluster *c, uint32_t observer, uint32_t who, const char *except,
+		    uint64_t *cursor, struct kith_service *s)
 {
 	struct kith_member self;
 
 	kith_node_self(c->nodes[who].node, &self);
 	while (kith_node_services(c->nodes[observer].node, cursor, s))
-		if (memcmp(s->owner.b, self.mid.b, sizeof(s->owner.b)) == 0 && s->epoch == self.epoch)
+		if (memcmp(s->owner.b, self.mid.b, sizeof(s->owner.b)) == 0 && s->epoch == self.epoch &&
+		    (except == NULL || !kith_bytes_equal(s->name, kith_bytes_of(except))))
 			return true;
 	return false;
 }
 
+bool cluster_lists_services(struct cluster *c, uint32_t observer, uint32_t who, const char *except)
+{
+	struct kith_service seen, own;
+	uint64_t at_seen = 0, at_own = 0;
+
+	while (next_of(c, who, who, except, &at_own, &own))
+		if (!next_of(c, observer, who, except, &at_seen, &seen) || !is_same(&seen, &own))
+			return false;
+	return !next_of(c, observer, who, except, &at_seen, &seen);
+}
+
 void cluster_check_services(struct cluster *c)
 {
-	uint32_t o, w;
-
-	for (o = 0; o < c->count; o++)
-		for (w = 0; w < c->count; w++) {
-			struct kith_service seen, own;
-			uint64_t at_seen = 0, at_own = 0;
-			bool has, had;
-
-			if (!cluster_is_running(c, o) || !cluster_is_running(c, w) ||
-			    cluster_status(c, o, w) != KITH_STATUS_ALIVE)
-				continue;
-			do {
-				has = next_of(c, o, w, &at_seen, &seen);
-				had = next_of(c, w, w, &at_own, &own);
-				CLUSTER_CHECK(c, has == had && (!has || is_same(&seen, &own)),
+	for (uint32_t o = 0; o < c->count; o++)
+		for (uint32_t w = 0; w < c->count; w++)
+			if (cluster_is_running(c, o) && cluster_is_running(c, w) &&
+			    cluster_status(c, o, w) == KITH_STATUS_ALIVE)
+				CLUSTER_CHECK(c, cluster_lists_services(c, o, w, NULL),
 					      "%s does not list the services of %s", c->nodes[o].name,
 					      c->nodes[w].name);
-			} while (has);
-		}
 }

@@ -19,6 +19,9 @@ void cluster_offer_again(struct cluster *c, uint32_t i);
 /* From now on the observer (or CLUSTER_ANY: every other host that runs) may never miss it. */
 void cluster_steady(struct cluster *c, uint32_t observer, uint32_t who, const char *name);
 void cluster_check_steady(struct cluster *c);
+/* Returns whether the observer lists the services of `who` as that host does, record by record. Those
+ * named `except` do not count; it may be NULL. Both hosts must run. */
+bool cluster_lists_services(struct cluster *c, uint32_t observer, uint32_t who, const char *except);
 /* Every host lists of every other one that runs what that one offers itself, record by record. */
 void cluster_check_services(struct cluster *c);
 
