@@ -182,12 +182,13 @@ static void check_port(struct kith_node *n)
 }
 
 /* Far ones have every eighth turn, near ones the others, of which every second is the ring successor's:
- * that bounds how long a member waits for somebody to ask (SWIM's list alone has a long tail). */
+ * that bounds how long a member waits for somebody to ask (SWIM's list alone has a long tail). A small
+ * group has too few turns to notice a dark zone soon, so it gives the far ones every second turn. */
 static struct kith_peer *next_target(struct kith_node *n)
 {
 	const uint32_t turn = n->period->turn;
-	const enum kith_where where =
-		n->zones->far > 0 && turn % KITH_ZONE_PROBE_FAR == 1 ? KITH_FAR : KITH_NEAR;
+	const uint32_t far_turns = n->zones->near < KITH_ZONE_WATCHFUL ? 2 : KITH_ZONE_PROBE_FAR;
+	const enum kith_where where = n->zones->far > 0 && turn % far_turns == 1 ? KITH_FAR : KITH_NEAR;
 	struct kith_peer *p = NULL;
 
 	if (kith_schedule_applies(n) && n->zones->far == 0)

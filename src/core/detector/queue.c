@@ -98,7 +98,7 @@ static struct kith_peer *next_of(struct kith_node *n, int list, kith_us *ready_a
 		link = link->next;
 		if (at > n->now && rule->need != KITH_NEEDS_BUDGET) {
 			*ready_at = kith_us_min(*ready_at, at);
-			if (n->zones->used <= 1)
+			if (n->zones->count <= 1)
 				break; /* the others wait for the same path */
 			continue;
 		}

@@ -22,7 +22,7 @@ struct kith_search {
 	struct kith_search_pass used, used_paths, zone;
 	uint32_t found_slot; /* of the last member found behind relays */
 	kith_us found_until; /* that member starts no further search before then */
-	uint8_t found_zone;
+	uint16_t found_zone;
 	bool is_on;	     /* while the node runs its periods */
 	kith_us reported_at; /* a suspicion last started a probe of the successor; KITH_NEVER */
 };

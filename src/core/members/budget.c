@@ -146,7 +146,7 @@ bool kith_budget_is_silent(const struct kith_node *n, const struct kith_peer *p)
 
 bool kith_budget_is_cut(const struct kith_node *n, const struct kith_peer *p)
 {
-	return zone_of(n, p)->members >= KITH_ZONE_LEAST && kith_budget_is_silent(n, p) &&
+	return zone_of(n, p)->members >= KITH_ZONE_WATCHFUL && kith_budget_is_silent(n, p) &&
 	       KITH_USES(n, BUDGET);
 }
 

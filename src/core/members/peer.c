@@ -61,7 +61,7 @@ bool kith_peers_init(struct kith_node *n, const uint64_t secret[2])
 	kith_map_init(&ps->by_sid, &n->alloc, secret, sid_key_of, &ps->table);
 	ps->gone_due = ps->rejoined = KITH_NEVER;
 	ps->expiry_due_s = UINT32_MAX;
-	return kith_timer_init(n, &ps->sweep, KITH_TIMER_SWEEP, NULL);
+	return kith_zones_init(n) && kith_timer_init(n, &ps->sweep, KITH_TIMER_SWEEP, NULL);
 }
 
 static void peer_free(struct kith_node *n, struct kith_peer *p)
@@ -89,6 +89,7 @@ void kith_peers_fini(struct kith_node *n)
 		peer_free(n, kith_ring_at(n, i));
 	kith_slab_fini(&ps->table);
 	kith_ring_fini(n);
+	kith_zones_fini(n);
 	kith_deltas_fini(&ps->deltas, &n->alloc);
 	kith_map_fini(&ps->by_sid);
 	kith_timer_fini(n, &ps->sweep);
@@ -557,6 +558,7 @@ void kith_peer_reap(struct kith_node *n, struct kith_peer *p)
 
 	kith_ring_leave(n, p);
 	count_out(n, p);
+	kith_zone_regroup(n);
 	ps->by_status[p->status]--;
 	kith_leaf_take(n, p);
 	kith_peer_changed(n, p);

@@ -36,15 +36,15 @@ struct kith_peer {
 	kith_us since;              /* it has this status */
 	uint32_t slot;
 	uint32_t rumor; /* number of its record's (core/transport/gossip.h) */
-	uint32_t talk;  /* number of its talk (core/members/talk.h); 0: none */
-	uint8_t suspicions_live; /* of its suspicions of members that are up, held here */
+	uint32_t talk : 24; /* number of its talk (core/members/talk.h); 0: none */
+	uint32_t suspicions_live : 8; /* of its suspicions of members that are up, held here */
+	uint16_t zone;           /* its place among them (core/members/zone.h) */
 	uint8_t addr_index : 2;  /* the address that last answered */
 	bool is_relied_on : 1;   /* see kith_node_rely() */
 	bool lacks_renewal : 1;  /* it last showed an older certificate (core/ingest/renew.h) */
 	bool is_reached : 1;     /* it has answered this process */
 	bool is_unconfirmed : 1; /* present, but reported as failed (core/detector/gone.h) */
 	bool is_long_failed : 1; /* for KITH_FAILURE_RECENT (core/members/isolation.h) */
-	uint8_t zone;            /* its place among them (core/members/zone.h) */
 	enum kith_status status : 3;
 	bool is_self : 1;
 	bool is_kept : 1;       /* the host has record and status as they are (core/node/kept.h) */
@@ -55,7 +55,7 @@ struct kith_peer {
 _Static_assert(sizeof(void *) > 8 || sizeof(struct kith_peer) <= 48, "see above");
 _Static_assert((int)KITH_SUSPICIONS_PER_SUSPECTOR <= UINT8_MAX, "it is counted");
 _Static_assert(KITH_ADDRS_MAX <= 4, "addr_index has two bits");
-_Static_assert((int)KITH_ZONES_MAX <= UINT8_MAX, "a zone has room");
+_Static_assert((int)KITH_MEMBERS_MAX < 1 << 24, "talk has 24 bits");
 _Static_assert((int)KITH_STATUS_COUNT <= 8, "a status has room, with or without a sign");
 
 /* Callbacks from the membership table to the higher layers; core/node/wiring.c sets them. */

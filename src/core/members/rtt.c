@@ -114,7 +114,7 @@ kith_us kith_rtt_cautious_us(const struct kith_node *n, const struct kith_peer *
 
 	if (kith_zone_is_near(n, p) || (t != NULL && t->rtt_us >= 0))
 		return longest_us;
-	for (size_t i = 0; i <= KITH_ZONES_MAX; i++)
+	for (size_t i = 0; i < n->zones->count; i++)
 		if (n->zones->list[i].present > 0)
 			longest_us = kith_us_max(longest_us, n->zones->list[i].rtts.farthest_us);
 	return longest_us;

@@ -2,36 +2,58 @@
 #include "core/members/zone.h"
 
 #include "base/check.h"
+#include "base/mem.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/runtime/state.h"
 #include "core/trust/self.h"
 #include <string.h>
 
-enum { SMALL = KITH_ZONES_MAX }; /* the place of those without one, and the small zones' group */
+_Static_assert(KITH_ZONE_GROUPS <= 64, "kith_zone_regroup() has a bit for each");
 
 static bool is_present(const struct kith_peer *p)
 {
 	return p->status != KITH_STATUS_FAILED && p->status != KITH_STATUS_LEFT;
 }
 
-/* The place of the zone of that name; a free one, or the last, if there is none yet. */
-static uint8_t place_of(const struct kith_node *n, const char *name)
+static bool has_room(struct kith_node *n)
 {
-	const struct kith_zone *list = n->zones->list;
-	uint8_t i, seen = 0, place = SMALL;
+	struct kith_zones *zs = n->zones;
+	void *list = zs->list;
+	const bool is_grown = zs->count <= UINT16_MAX &&
+			      kith_mem_grow(&n->alloc, &list, &zs->room, zs->count + 1, sizeof(*zs->list));
 
-	for (i = 0; i < KITH_ZONES_MAX && (seen < n->zones->used || place == SMALL); i++) {
-		if (list[i].members == 0) {
-			if (place == SMALL)
-				place = i;
-			continue;
-		}
-		if (strcmp(list[i].name, name) == 0)
-			return i;
-		seen++;
+	zs->list = list;
+	return is_grown;
+}
+
+bool kith_zones_init(struct kith_node *n)
+{
+	return has_room(n);
+}
+
+void kith_zones_fini(struct kith_node *n)
+{
+	kith_mem_free(&n->alloc, n->zones->list);
+}
+
+/* Returns the place of the zone of that name, and takes a free or a new one if it has none. */
+static uint16_t place_of(struct kith_node *n, const char *name)
+{
+	struct kith_zones *zs = n->zones;
+	uint32_t place = zs->count;
+
+	for (uint32_t i = zs->count; i-- > 0;) {
+		if (strcmp(zs->list[i].name, name) == 0)
+			return (uint16_t)i;
+		place = zs->list[i].members == 0 ? i : place;
 	}
-	return place;
+	if (place == zs->count && !has_room(n))
+		return zs->own;
+	zs->count += place == zs->count;
+	zs->list[place] = (struct kith_zone){0};
+	memcpy(zs->list[place].name, name, strlen(name) + 1);
+	return (uint16_t)place;
 }
 
 static bool is_larger(const struct kith_zone *a, const struct kith_zone *b)
@@ -39,79 +61,65 @@ static bool is_larger(const struct kith_zone *a, const struct kith_zone *b)
 	return a->present != b->present ? a->present > b->present : strcmp(a->name, b->name) < 0;
 }
 
-/* Each member concludes the same groups from the same members. */
-static void regroup(struct kith_node *n)
+/* An origin sends a copy to each group, so among very many zones only the largest are groups. */
+static uint32_t least_of_group(const struct kith_zones *zs)
+{
+	for (uint32_t least = KITH_ZONE_LEAST;; least++) {
+		uint32_t groups = 0;
+
+		for (uint32_t i = 0; i < zs->count; i++)
+			groups += zs->list[i].present >= least;
+		if (groups <= KITH_ZONE_GROUPS)
+			return least;
+	}
+}
+
+/* Each member concludes the same groups from the same members. A group keeps its number, because
+ * core/transport/crossing.h stores its state under it. */
+void kith_zone_regroup(struct kith_node *n)
 {
 	struct kith_zones *zs = n->zones;
-	uint32_t small = zs->list[SMALL].present;
-	uint8_t largest = SMALL, i;
+	struct kith_zone *const end = zs->list + zs->count, *z, *largest = NULL;
+	uint64_t taken = 0;
+	uint32_t small = 0;
 
-	for (i = 0; i < KITH_ZONES_MAX; i++) {
-		const struct kith_zone *z = &zs->list[i];
-
-		if (z->present < KITH_ZONE_LEAST)
+	zs->least = least_of_group(zs);
+	for (z = zs->list; z < end; z++) {
+		z->is_group = z->is_group && z->present >= zs->least;
+		taken |= z->is_group ? UINT64_C(1) << z->group : 0;
+		if (z->present < zs->least)
 			small += z->present;
-		else if (largest == SMALL || is_larger(z, &zs->list[largest]))
-			largest = i;
+		else if (largest == NULL || is_larger(z, largest))
+			largest = z;
 	}
-	if (small >= KITH_ZONE_LEAST)
-		largest = SMALL;
+	for (z = zs->list; z < end; z++)
+		if (z->present >= zs->least && !z->is_group) {
+			z->is_group = true;
+			z->group = (uint8_t)__builtin_ctzll(~taken);
+			taken |= UINT64_C(1) << z->group;
+		}
+	for (z = zs->list; z < end; z++)
+		if (!z->is_group)
+			z->group = largest != NULL && small < KITH_ZONE_WATCHFUL ? largest->group
+										 : KITH_ZONE_GROUPS;
 	zs->near = zs->far = 0;
-	for (i = 0; i <= SMALL; i++) {
-		struct kith_zone *z = &zs->list[i];
-
-		z->group = i < SMALL && z->present >= KITH_ZONE_LEAST ? i : largest;
-	}
-	for (i = 0; i <= SMALL; i++) {
-		const struct kith_zone *z = &zs->list[i];
-
-		if (!zs->has_own || z->group == zs->list[zs->own].group)
-			zs->near += z->present;
-		else
-			zs->far += z->present;
-	}
-}
-
-static bool is_one(const struct kith_zones *zs)
-{
-	return zs->used <= 1 && zs->list[SMALL].members == 0;
-}
-
-/* A cluster of one zone has one group. */
-static void count(struct kith_node *n, struct kith_zone *z, int members, int present)
-{
-	struct kith_zones *zs = n->zones;
-	const bool was_one = is_one(zs);
-
-	if (z != &zs->list[SMALL])
-		zs->used += (z->members == 0) - (z->members == 1 && members < 0);
-	z->members += (uint32_t)members;
-	z->present += (uint32_t)present;
-	if (was_one && is_one(zs)) {
-		zs->near += (uint32_t)present;
-		return;
-	}
-	regroup(n);
+	for (z = zs->list; z < end; z++)
+		*(!zs->has_own || z->group == zs->list[zs->own].group ? &zs->near : &zs->far) +=
+			z->present;
 }
 
 void kith_zone_enter(struct kith_node *n, struct kith_peer *p)
 {
-	const char *name = p->certificate->c.zone;
-	struct kith_zone *z;
+	struct kith_zones *zs = n->zones;
 
-	p->zone = place_of(n, name);
-	z = &n->zones->list[p->zone];
-	if (z->members == 0 && p->zone != SMALL && strcmp(z->name, name) != 0) {
-		memcpy(z->name, name, strlen(name) + 1);
-		memset(&z->rtts, 0, sizeof(z->rtts));
-		memset(&z->budget, 0, sizeof(z->budget));
-		z->is_introduced = false;
-	}
+	p->zone = place_of(n, p->certificate->c.zone);
 	if (p->is_self) {
-		n->zones->own = p->zone;
-		n->zones->has_own = true;
+		zs->own = p->zone;
+		zs->has_own = true;
 	}
-	count(n, z, 1, is_present(p) ? 1 : 0);
+	zs->list[p->zone].members++;
+	zs->list[p->zone].present += is_present(p);
+	kith_zone_regroup(n);
 }
 
 void kith_zone_leave(struct kith_node *n, const struct kith_peer *p)
@@ -119,7 +127,8 @@ void kith_zone_leave(struct kith_node *n, const struct kith_peer *p)
 	struct kith_zone *z = &n->zones->list[p->zone];
 
 	KITH_ASSERT(z->members > 0);
-	count(n, z, -1, is_present(p) ? -1 : 0);
+	z->members--;
+	z->present -= is_present(p);
 }
 
 /* --- near and far --------------------------------------------------------------------------------- */
@@ -145,12 +154,7 @@ bool kith_zone_is_there(const struct kith_node *n, const struct kith_peer *p, en
 
 void kith_zone_bytes(const struct kith_node *n, const struct kith_peer *p, uint64_t *total, size_t len)
 {
-	const struct kith_zones *zs = n->zones;
-
-	/* Whoever has no place of its own is known by its certificate alone. */
-	if (zs->has_own && (p->zone != SMALL && zs->own != SMALL
-				    ? p->zone != zs->own
-				    : strcmp(p->certificate->c.zone, n->own->certificate->c.zone) != 0))
+	if (n->zones->has_own && p->zone != n->zones->own)
 		*total += len;
 }
 
@@ -158,9 +162,8 @@ bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_zones *zs = n->zones;
 
-	return zs->has_own && p->zone != zs->own && p->zone != SMALL && zs->own != SMALL &&
-	       zs->list[p->zone].members >= KITH_ZONE_LEAST &&
-	       zs->list[zs->own].present >= KITH_ZONE_LEAST &&
+	return zs->has_own && p->zone != zs->own && zs->list[p->zone].members >= zs->least &&
+	       zs->list[zs->own].is_group &&
 	       (!kith_zone_is_near(n, p) || n->peers->by_status[KITH_STATUS_FAILED] > 0);
 }
 
@@ -174,10 +177,7 @@ void kith_zone_note_return(struct kith_node *n, const struct kith_peer *p)
 
 void kith_zone_note_heard(struct kith_node *n, const struct kith_peer *p)
 {
-	struct kith_zone *z = &n->zones->list[p->zone];
-
-	z->heard_until = n->now + KITH_ZONE_PROBE_FAR * n->timing.period;
-	n->zones->list[z->group].heard_slot = p->slot;
+	n->zones->list[p->zone].heard_until = n->now + KITH_ZONE_PROBE_FAR * n->timing.period;
 }
 
 bool kith_zone_is_heard(const struct kith_node *n, const struct kith_peer *p)
@@ -229,7 +229,7 @@ uint32_t kith_zone_far_groups(const struct kith_node *n, bool is_far[KITH_GROUPS
 	uint32_t count = 0;
 
 	memset(is_far, 0, KITH_GROUPS * sizeof(*is_far));
-	for (const struct kith_zone *z = zs->list; zs->far > 0 && z < zs->list + KITH_GROUPS; z++)
+	for (const struct kith_zone *z = zs->list; zs->far > 0 && z < zs->list + zs->count; z++)
 		if (z->present > 0 && z->group != zs->list[zs->own].group && !is_far[z->group]) {
 			is_far[z->group] = true;
 			count++;
@@ -276,28 +276,23 @@ uint32_t kith_zone_rank(const struct kith_node *n, const struct kith_mid *from, 
 
 void kith_zone_check(const struct kith_node *n)
 {
-	uint32_t members[KITH_ZONES_MAX + 1] = {0}, present[KITH_ZONES_MAX + 1] = {0}, near = 0, far = 0, i;
-	uint8_t used = 0;
+	uint32_t near = 0, far = 0;
 
-	for (i = 0; i < n->peers->count; i++) {
-		const struct kith_peer *p = kith_ring_at(n, i);
-		const struct kith_zone *z = &n->zones->list[p->zone];
+	for (uint32_t place = 0; place < n->zones->count; place++) {
+		const struct kith_zone *z = &n->zones->list[place];
+		uint32_t members = 0, present = 0;
 
-		KITH_ASSERT(p->zone == SMALL || strcmp(z->name, p->certificate->c.zone) == 0);
-		members[p->zone]++;
-		if (!is_present(p))
-			continue;
-		present[p->zone]++;
-		if (kith_zone_is_near(n, p))
-			near++;
-		else
-			far++;
+		for (uint32_t i = 0; i < n->peers->count; i++) {
+			const struct kith_peer *p = kith_ring_at(n, i);
+
+			if (p->zone != place)
+				continue;
+			KITH_ASSERT(place == n->zones->own || strcmp(z->name, p->certificate->c.zone) == 0);
+			members++;
+			present += is_present(p);
+			*(kith_zone_is_near(n, p) ? &near : &far) += is_present(p);
+		}
+		KITH_ASSERT(z->members == members && z->present == present);
 	}
-	for (i = 0; i <= SMALL; i++) {
-		const struct kith_zone *z = &n->zones->list[i];
-
-		KITH_ASSERT(z->members == members[i] && z->present == present[i]);
-		used += i < SMALL && z->members > 0 ? 1 : 0;
-	}
-	KITH_ASSERT(used == n->zones->used && near == n->zones->near && far == n->zones->far);
+	KITH_ASSERT(near == n->zones->near && far == n->zones->far);
 }

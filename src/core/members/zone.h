@@ -24,7 +24,7 @@
 struct kith_node;
 struct kith_peer;
 
-enum { KITH_GROUPS = KITH_ZONES_MAX + 1, KITH_ZONE_CLIENTS = 4 };
+enum { KITH_GROUPS = KITH_ZONE_GROUPS + 1, KITH_ZONE_CLIENTS = 4 };
 
 struct kith_zone {
 	char name[KITH_ZONE_MAX + 1];
@@ -32,31 +32,37 @@ struct kith_zone {
 	uint32_t present; /* of those, neither failed nor left */
 	struct kith_rtts rtts;
 	struct kith_budget budget;
-	uint32_t heard_slot; /* of a group: the sender of its last direct datagram */
 	kith_us heard_until; /* datagrams from there count as passing */
 	kith_us heals_until; /* most of its members had failed, and are returning */
 	bool is_introduced; /* a crossing has taken the local session there */
-	uint8_t group;    /* the place of its group's zone; KITH_ZONES_MAX: the small ones' */
+	bool is_group;    /* by itself */
+	uint8_t group;    /* KITH_ZONE_GROUPS: that of the small zones */
 };
 
 struct kith_zones {
-	struct kith_zone list[KITH_ZONES_MAX + 1]; /* the last one: those for which there was no place */
+	struct kith_zone *list; /* owned; kith_zone_enter() may move it */
+	uint32_t count, room;   /* places, including the free ones */
+	uint32_t least;         /* the members that a zone needs to be a group */
 	uint32_t near, far; /* present, this node's own group and the others */
 	kith_us relays_until; /* each probe that it relays to another zone moves this on */
 	kith_us next_relay_at; /* one in a period at most */
 	uint32_t clients[KITH_ZONE_CLIENTS], client_count; /* slots of the far ends of the last ones */
-	uint8_t used;       /* places that are not free, but for the last */
-	uint8_t own;        /* our own zone's place */
+	uint16_t own;       /* our own zone's place */
 	bool has_own;       /* we are in the table */
 };
 
 /* Where to look for members. */
 enum kith_where { KITH_ANYWHERE, KITH_NEAR, KITH_FAR };
 
+KITH_MUST_USE bool kith_zones_init(struct kith_node *n);
+void kith_zones_fini(struct kith_node *n);
 /* Counts p into the zone that its certificate names, and out of the one it is in. Whatever changes
- * its certificate or its status does so between the two. */
+ * its certificate or its status does so between the two. Without memory for a new zone, p counts to
+ * the local one until its next change. */
 void kith_zone_enter(struct kith_node *n, struct kith_peer *p);
 void kith_zone_leave(struct kith_node *n, const struct kith_peer *p);
+/* Call it when a member has left its zone for good. */
+void kith_zone_regroup(struct kith_node *n);
 
 /* Whether the two belong to one group. */
 bool kith_zone_is_same(const struct kith_node *n, const struct kith_peer *p, const struct kith_peer *q);
@@ -67,8 +73,8 @@ bool kith_zone_is_there(const struct kith_node *n, const struct kith_peer *p, en
 /* Counts bytes to or from p if they cross zones: those have other names, whatever the groups. */
 void kith_zone_bytes(const struct kith_node *n, const struct kith_peer *p, uint64_t *total, size_t len);
 
-/* Returns whether only repairers synchronise with p. That holds between two zones of KITH_ZONE_LEAST
- * members, even if p's has failed, as in a partition. Smaller sites may not reach each other, so each
+/* Returns whether only repairers synchronise with p. That holds between two zones of a group's
+ * size, even if p's has failed, as in a partition. Smaller sites may not reach each other, so each
  * of their members repairs for itself. */
 bool kith_zone_is_remote(const struct kith_node *n, const struct kith_peer *p);
 /* Call it before a failed member becomes alive. */

@@ -195,10 +195,11 @@ enum {
 	/* Records that wait for the tree, and its datagrams a second. Any more are only announced. */
 	KITH_TREE_PENDING = 64,
 	KITH_TREE_RATE = 200,
-	/* Zones told apart, more than clusters have: members of others are small ones'. Of how many a
-	 * zone looks after itself: fewer would lack observers. */
-	KITH_ZONES_MAX = 64,
-	KITH_ZONE_LEAST = 4,
+	/* Zones that are groups of their own, and the members that one needs for that. */
+	KITH_ZONE_GROUPS = 64,
+	KITH_ZONE_LEAST = 2,
+	/* Fewer members lack observers among themselves, and can all be silent by chance. */
+	KITH_ZONE_WATCHFUL = 4,
 	/* Observers in a member's zone; the others see what a zone can not: a cut around it. */
 	KITH_OBSERVERS_NEAR = 3,
 	/* Every eighth probe crosses zones. */

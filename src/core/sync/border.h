@@ -23,7 +23,7 @@ struct kith_border {
 	struct kith_standstill standstill;
 	kith_us hurry_until; /* a larger zone needs no watch, because a sync has just brought much
 			      */
-	uint8_t synced_zone; /* of that sync */
+	uint16_t synced_zone; /* of that sync */
 	uint32_t pings;
 	bool is_asked; /* the last ping has no answer yet */
 };

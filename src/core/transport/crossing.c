@@ -286,21 +286,16 @@ static bool is_in_group(const struct kith_node *n, const struct kith_peer *p, in
 	return p != NULL && kith_peer_is_up(p) && n->zones->list[p->zone].group == group;
 }
 
-/* Perhaps only a few members there can be reached, so every second repeat goes to the last one
- * heard. */
 static struct kith_peer *receiver_of(struct kith_node *n, struct kith_send_window *w, int group)
 {
 	struct kith_peer *p = kith_peer_find(n, &w->receiver);
-	struct kith_peer *heard = kith_peer_at(n, n->zones->list[group].heard_slot);
 
 	if (is_in_group(n, p, group) && n->now < w->picked_at + KITH_SECOND &&
 	    (n->now < w->busy_until || w->flying > 0))
 		return p;
 	if (n->now >= w->picked_at + KITH_RTT_MAX && n->now >= w->shrunk_at + KITH_RTT_MAX)
 		w->last_rtt_us = w->losses = 0;
-	p = w->losses % 2 == 1 && w->losses < BACKOFFS_MAX && is_in_group(n, heard, group)
-		    ? heard
-		    : kith_zone_pick_in(n, group);
+	p = kith_zone_pick_in(n, group);
 	if (p != NULL)
 		w->receiver = p->record->mid;
 	w->picked_at = n->now;

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { MANY = 100 };
+enum { MANY = 200 };
 
 struct scene {
 	struct fix f;
@@ -52,18 +52,16 @@ static void expect(const struct scene *s, uint32_t near, uint32_t far)
 	fix_check(&s->f);
 }
 
-static void an_unmeasured_far_member_may_be_as_far_as_any(void **state)
+static void a_far_path_is_long_until_it_has_a_sample(void **state)
 {
 	struct scene s;
 
 	(void)state;
 	setup(&s, 4, 4, 4, 0);
-	kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[0]), KITH_MS);
-	kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[4]), KITH_SECOND);
 	kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[8]), 7 * KITH_MS);
-	assert_int_equal(kith_rtt_cautious_us(s.f.n, person_peer(&s.f, &s.people[9])), KITH_SECOND);
-	assert_int_equal(kith_rtt_cautious_us(s.f.n, person_peer(&s.f, &s.people[8])), 7 * KITH_MS);
-	assert_int_equal(kith_rtt_cautious_us(s.f.n, person_peer(&s.f, &s.people[1])), KITH_MS);
+	assert_int_equal(kith_rtt_possible_us(s.f.n, person_peer(&s.f, &s.people[1])), 0);
+	assert_int_equal(kith_rtt_possible_us(s.f.n, person_peer(&s.f, &s.people[4])), 2 * KITH_SECOND);
+	assert_int_equal(kith_rtt_possible_us(s.f.n, person_peer(&s.f, &s.people[9])), 7 * KITH_MS);
 	fix_end(&s.f);
 }
 
@@ -77,19 +75,19 @@ static void in_one_zone_all_are_near(void **state)
 	fix_end(&s.f);
 }
 
-static void zones_of_four_are_groups(void **state)
+static void zones_of_two_are_groups(void **state)
 {
 	static const struct {
 		uint32_t own, a, b, c, near, far; /* our own zone has us besides */
 	} cases[] = {
 		{3, 4, 0, 0, 4, 4},
-		{3, 3, 0, 0, 7, 0},   /* three are too few: they count to us */
-		{4, 4, 3, 0, 8, 4},   /* to the largest */
-		{3, 4, 3, 0, 7, 4},   /* of two alike, to the first by name */
-		{3, 4, 2, 2, 4, 8},   /* together they are enough */
+		{3, 3, 0, 0, 4, 3},
+		{1, 2, 0, 0, 2, 2},
+		{3, 1, 0, 0, 5, 0},   /* one is too few: it counts to us */
+		{4, 4, 1, 0, 6, 4},   /* to the largest */
+		{3, 4, 1, 0, 5, 4},   /* of two alike, to the first by name */
 		{3, 5, 1, 1, 4, 7},
-		{2, 5, 1, 0, 4, 5},   /* we are few ourselves, with b */
-		{1, 5, 0, 0, 7, 0},   /* and here with everybody */
+		{0, 5, 1, 0, 7, 0},   /* we are few ourselves, and here with everybody */
 		{0, 1, 1, 1, 4, 0},
 		{0, 4, 4, 4, 5, 8},   /* we alone: with a */
 	};
@@ -111,56 +109,87 @@ static void who_fails_or_moves_counts_elsewhere(void **state)
 	struct person *p;
 
 	(void)state;
-	setup(&s, 4, 4, 0, 0);
-	expect(&s, 5, 4);
+	setup(&s, 4, 2, 0, 0);
+	expect(&s, 5, 2);
 	p = &s.people[4];
 	kith_peer_set_status(s.f.n, person_peer(&s.f, p), KITH_STATUS_FAILED, NULL);
-	expect(&s, 8, 0); /* three of a are few */
+	expect(&s, 6, 0); /* one of a is few */
 	p->seq++;
 	assert_non_null(person_known(&s.f, p));
-	expect(&s, 5, 4);
+	expect(&s, 5, 2);
 	/* Its next certificate is of our zone. */
 	person_zone(&s.f, p, "");
 	p->seq++;
 	assert_non_null(person_known(&s.f, p));
-	expect(&s, 9, 0);
+	expect(&s, 7, 0);
 	joins(&s, "a");
-	expect(&s, 6, 4);
+	expect(&s, 6, 2);
 	kith_peer_set_status(s.f.n, person_peer(&s.f, &s.people[5]), KITH_STATUS_FAILED, NULL);
 	kith_peer_reap(s.f.n, person_peer(&s.f, &s.people[5]));
-	expect(&s, 9, 0);
+	expect(&s, 7, 0);
 	fix_end(&s.f);
 }
 
-/* More zones than are told apart: the last ones are of the small ones, and places become free again. */
-static void zones_beyond_the_bound_are_small_ones(void **state)
+static void offices_join(struct scene *s, uint32_t from, uint32_t to, uint32_t hosts)
+{
+	for (uint32_t i = from * hosts; i < to * hosts; i++) {
+		char zone[16];
+
+		snprintf(zone, sizeof(zone), "z%u", i / hosts);
+		joins(s, zone);
+	}
+}
+
+static void remove_member(struct scene *s, uint32_t person)
+{
+	struct kith_peer *p = person_peer(&s->f, &s->people[person]);
+
+	kith_peer_set_status(s->f.n, p, KITH_STATUS_FAILED, NULL);
+	kith_peer_reap(s->f.n, p);
+}
+
+static uint32_t far_groups(const struct scene *s)
+{
+	bool is_far[KITH_GROUPS];
+
+	return kith_zone_far_groups(s->f.n, is_far);
+}
+
+/* A large zone is a group however late it comes, or hosts would disagree by the order of arrival. */
+static void among_many_zones_the_largest_are_groups(void **state)
 {
 	struct scene s;
-	uint32_t i;
 
 	(void)state;
 	setup(&s, 3, 0, 0, 0);
-	for (i = 0; i < KITH_ZONES_MAX + 5; i++) {
-		char zone[8];
+	offices_join(&s, 0, KITH_ZONE_GROUPS - 1, 2);
+	assert_int_equal(far_groups(&s), KITH_ZONE_GROUPS - 1);
+	offices_join(&s, KITH_ZONE_GROUPS - 1, 80, 2);
+	assert_int_equal(far_groups(&s), 1);
+	offices_join(&s, 80, 81, 3);
+	assert_int_equal(far_groups(&s), 2);
+	expect(&s, 4, 163);
+	for (uint32_t i = 0; i < 2 * 20; i++)
+		remove_member(&s, 3 + i);
+	assert_int_equal(far_groups(&s), 61);
+	offices_join(&s, 90, 91, 2);
+	assert_int_equal(s.f.n->zones->count, 82); /* it took a free place */
+	expect(&s, 4, 125);
+	fix_end(&s.f);
+}
 
-		snprintf(zone, sizeof(zone), "z%u", i);
-		joins(&s, zone);
-	}
-	expect(&s, 4, KITH_ZONES_MAX + 5);
-	assert_int_equal(s.f.n->zones->used, KITH_ZONES_MAX);
-	assert_int_equal(s.f.n->zones->list[KITH_ZONES_MAX].members, 6);
-	for (i = 3; i < s.count; i++) {
-		struct kith_peer *p = person_peer(&s.f, &s.people[i]);
+static void a_group_keeps_its_number(void **state)
+{
+	struct scene s;
+	uint8_t group;
 
-		kith_peer_set_status(s.f.n, p, KITH_STATUS_FAILED, NULL);
-		kith_peer_reap(s.f.n, p);
-		fix_check(&s.f);
-	}
-	expect(&s, 4, 0);
-	for (i = 0; i < 4; i++)
-		joins(&s, "z99");
-	expect(&s, 4, 4);
-	assert_int_equal(s.f.n->zones->used, 2);
+	(void)state;
+	setup(&s, 3, 2, 2, 0);
+	group = s.f.n->zones->list[person_peer(&s.f, &s.people[5])->zone].group;
+	remove_member(&s, 3);
+	s.people[5].seq++;
+	assert_non_null(person_known(&s.f, &s.people[5]));
+	assert_int_equal(s.f.n->zones->list[person_peer(&s.f, &s.people[5])->zone].group, group);
 	fix_end(&s.f);
 }
 
@@ -287,24 +316,35 @@ static uint32_t answers_of(struct scene *s, const char *zone)
 	return 0;
 }
 
-/* Every eighth probe crosses; the others are the near list's and the successor's. */
-static void every_eighth_probe_crosses(void **state)
+static void expect_far_share(uint32_t own, uint32_t one_in)
 {
 	enum { PERIODS = 160 };
 	uint32_t near = 0, far = 0;
 	struct scene s;
 
-	(void)state;
-	setup(&s, 8, 16, 0, 0);
+	setup(&s, own, 16, 0, 0);
 	while (s.f.now < FIX_START + PERIODS * KITH_SECOND) {
 		fix_run(&s.f, 20 * KITH_MS);
 		near += answers_of(&s, "");
 		far += answers_of(&s, "a");
 	}
 	assert_int_equal(s.f.n->stats.rounds_failed, 0);
-	assert_in_range(far, PERIODS / 8 - 1, PERIODS / 8 + 1);
-	assert_in_range(near, PERIODS - PERIODS / 8 - 2, PERIODS - PERIODS / 8 + 2);
+	assert_in_range(far, PERIODS / one_in - 1, PERIODS / one_in + 1);
+	assert_in_range(near, PERIODS - PERIODS / one_in - 2, PERIODS - PERIODS / one_in + 2);
 	fix_end(&s.f);
+}
+
+/* Every eighth probe crosses; the others are the near list's and the successor's. */
+static void every_eighth_probe_crosses(void **state)
+{
+	(void)state;
+	expect_far_share(8, 8);
+}
+
+static void in_a_small_group_every_second_probe_crosses(void **state)
+{
+	(void)state;
+	expect_far_share(2, 2);
 }
 
 /* One of the far zone is silent: two more are asked at once, and if they are silent others, no more than
@@ -470,16 +510,18 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(in_one_zone_all_are_near),
-		cmocka_unit_test(an_unmeasured_far_member_may_be_as_far_as_any),
-		cmocka_unit_test(zones_of_four_are_groups),
+		cmocka_unit_test(a_far_path_is_long_until_it_has_a_sample),
+		cmocka_unit_test(zones_of_two_are_groups),
 		cmocka_unit_test(who_fails_or_moves_counts_elsewhere),
-		cmocka_unit_test(zones_beyond_the_bound_are_small_ones),
+		cmocka_unit_test(among_many_zones_the_largest_are_groups),
+		cmocka_unit_test(a_group_keeps_its_number),
 		cmocka_unit_test(the_successor_is_near),
 		cmocka_unit_test(observers_are_of_the_zone_but_one),
 		cmocka_unit_test(few_observe_whoever_there_is),
 		cmocka_unit_test(a_pick_stays_in_its_group_and_reaches_every_member),
 		cmocka_unit_test(a_node_backs_up_three_near_members),
 		cmocka_unit_test(every_eighth_probe_crosses),
+		cmocka_unit_test(in_a_small_group_every_second_probe_crosses),
 		cmocka_unit_test(a_silent_zone_is_confirmed),
 		cmocka_unit_test(others_are_asked_not_it),
 		cmocka_unit_test(who_is_suspected_by_others_alone_is_asked_too),
