@@ -83,6 +83,11 @@ bool kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt_us)
 	return (former_us == KITH_NEVER ? 1 : 2) * rtt_us > timeout_us;
 }
 
+void kith_rtt_sample_path(struct kith_node *n, const struct kith_peer *p, kith_us rtt_us)
+{
+	sample_path(n, p, kith_us_min(rtt_us, KITH_RTT_MAX), KITH_NEVER);
+}
+
 void kith_rtt_note_answer(struct kith_node *n, const struct kith_peer *p, bool is_slow)
 {
 	struct kith_rtts *path = &n->zones->list[p->zone].rtts;
@@ -101,23 +106,12 @@ kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *
 
 kith_us kith_rtt_possible_us(const struct kith_node *n, const struct kith_peer *p)
 {
+	const struct kith_rtts *path = &n->zones->list[p->zone].rtts;
 	const struct kith_talk *t = kith_talk_of(n, p);
 
-	return t != NULL && t->rtt_us >= 0 ? t->rtt_us : n->zones->list[p->zone].rtts.farthest_us;
-}
-
-/* Another zone is probed too rarely to know its extent. */
-kith_us kith_rtt_cautious_us(const struct kith_node *n, const struct kith_peer *p)
-{
-	const struct kith_talk *t = kith_talk_of(n, p);
-	kith_us longest_us = kith_rtt_possible_us(n, p);
-
-	if (kith_zone_is_near(n, p) || (t != NULL && t->rtt_us >= 0))
-		return longest_us;
-	for (size_t i = 0; i < n->zones->count; i++)
-		if (n->zones->list[i].present > 0)
-			longest_us = kith_us_max(longest_us, n->zones->list[i].rtts.farthest_us);
-	return longest_us;
+	if (p->zone != n->zones->own && path->samples == 0)
+		return KITH_RTT_UNKNOWN;
+	return t != NULL && t->rtt_us >= 0 ? t->rtt_us : path->farthest_us;
 }
 
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p)

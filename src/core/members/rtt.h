@@ -30,14 +30,16 @@ struct kith_rtts {
 /* Records the round trip of a direct answer. Returns whether it was late: over half the timeout, or
  * over all of it for a member's first. */
 bool kith_rtt_sample(struct kith_node *n, struct kith_peer *p, kith_us rtt_us);
+/* Records a round trip for p's path alone. Only a probe may move p's own estimate, because only a
+ * late probe is repeated to tell a pause from a long way. */
+void kith_rtt_sample_path(struct kith_node *n, const struct kith_peer *p, kith_us rtt_us);
 /* Records whether an answer of p was late or needed a retry. */
 void kith_rtt_note_answer(struct kith_node *n, const struct kith_peer *p, bool is_slow);
 /* Returns the expected round trip to p, or 0 if its path has no sample. */
 kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *p);
-/* Returns the round trip to p, or the longest recent one of its path if p has no sample yet. */
+/* Returns the round trip to p, or the longest recent one of its path if p has no sample yet. A
+ * path to another zone starts at KITH_RTT_UNKNOWN. */
 kith_us kith_rtt_possible_us(const struct kith_node *n, const struct kith_peer *p);
-/* The same, but for a member of another zone without a sample, the longest of all paths. */
-kith_us kith_rtt_cautious_us(const struct kith_node *n, const struct kith_peer *p);
 /* Returns Td, the time in which two pings of p should be answered. */
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p);
 /* Returns the share of slow answers among the last 32 on p's path. */

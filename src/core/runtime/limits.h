@@ -292,6 +292,7 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 /* Strangers can send as much as they like: of each reason to drop it one a minute is told. */
 #define KITH_STRANGER_GAP (60 * KITH_SECOND)
 #define KITH_DELEGATION_WAIT (10 * KITH_SECOND) /* until an unknown authority is reported */
+#define KITH_RTT_UNKNOWN (2 * KITH_SECOND) /* to a zone without a sample: two satellite links */
 #define KITH_RTT_MAX (5 * KITH_SECOND) /* a longer round trip counts as this: the handshake's limit */
 /* The users of a reported far member probe it in turn, with this gap: about 1 Mbit/s in all. */
 #define KITH_SPREAD_GAP (3 * KITH_MS)

@@ -24,6 +24,7 @@ enum { WAITING = FLIGHTS, DONE };
 
 static const kith_us queue_target_us = 25 * KITH_MS, blocked_retry_us = 50 * KITH_MS;
 static const kith_us jitter_max_us = 100 * KITH_MS, thin_datagram_us = 10 * KITH_MS;
+static const kith_us burst_timeout_us = KITH_SECOND; /* as in RFC 6298 §2.4 */
 static const kith_us backlog_free_us = 80 * KITH_MS, backlog_max_us = 4 * KITH_SECOND;
 
 struct parcel {
@@ -47,8 +48,8 @@ struct kith_send_window {
 		receiver; /* stays for a second of a burst, so that its events arrive in order */
 	struct flight flights[FLIGHTS];
 	uint32_t flying, size, losses; /* losses: in a row */
-	kith_us last_rtt_us, least_rtt_us;
-	kith_us jitter_us; /* of the path before this burst */
+	kith_us least_rtt_us;	       /* of this burst */
+	kith_us jitter_us;	       /* of the path before this burst */
 	kith_us picked_at, shrunk_at, paused_until;
 	kith_us busy_until; /* a service or an event after this time begins a new burst */
 };
@@ -179,15 +180,14 @@ static void follow_queue(struct kith_node *n, struct kith_send_window *w, const 
 			 const struct kith_rtts *path)
 {
 	const kith_us backlog_us = kith_crossing_backlog_us(n);
+	const kith_us rtt_us = kith_us_min(n->now - f->sent_at, KITH_SECOND);
 	const bool is_shared = backlog_us > 0;
 	kith_us queue_us;
 
 	w->losses = 0;
-	w->last_rtt_us = kith_us_min(n->now - f->sent_at, KITH_SECOND);
-	w->least_rtt_us = kith_us_min(w->least_rtt_us, w->last_rtt_us);
-	queue_us = w->last_rtt_us - (is_shared && path->samples > 0
-					     ? kith_us_min(w->least_rtt_us, path->least)
-					     : w->least_rtt_us + w->jitter_us);
+	w->least_rtt_us = kith_us_min(w->least_rtt_us, rtt_us);
+	queue_us = rtt_us - (is_shared ? kith_us_min(w->least_rtt_us, path->least)
+				       : w->least_rtt_us + w->jitter_us);
 	if (queue_us <= queue_target_us)
 		w->size += w->size < WINDOW_MAX && 2 * w->flying >= w->size;
 	else if (w->size > 1)
@@ -205,6 +205,7 @@ void kith_crossing_on_got(struct kith_node *n, const struct kith_peer *from, uin
 
 	for (int i = 0; w != NULL && put_id != 0 && i < FLIGHTS; i++)
 		if (w->flights[i].put_id == put_id && w->flights[i].to_slot == from->slot) {
+			kith_rtt_sample_path(n, from, n->now - w->flights[i].sent_at);
 			follow_queue(n, w, &w->flights[i], &zone->rtts);
 			end_flight(n, zone->group, i, DONE);
 			wake_at(n, n->now);
@@ -233,16 +234,21 @@ static void find_losses(struct kith_node *n, int group)
 	}
 }
 
-/* The first loss may only be a dead receiver, so the back-off begins with the second. */
+/* The first loss may only be a dead receiver, so the back-off begins with the second. A burst waits
+ * behind the copies of other origins and for other groups, in a queue that no sample shows yet. */
 static kith_us timeout_us(const struct kith_node *n, const struct kith_send_window *w,
-			  const struct kith_peer *to)
+			  const struct kith_packet *pk)
 {
-	const bool is_unmeasured = w->last_rtt_us == 0 && kith_rtt_expected_us(n, to) == 0;
+	const bool is_burst =
+		pk->traffic == KITH_TRAFFIC_DATA &&
+		(2 * pk->len > KITH_DATA_PLAIN_MAX || kith_crossing_backlog_us(n) > 0) &&
+		!kith_rtt_has_random_loss(n, n->own->peer);
 	const kith_us usual_us =
-		kith_us_max(kith_rtt_timeout(n, to), 2 * w->last_rtt_us) + 4 * kith_load_lag_us(n);
+		kith_us_max(kith_rtt_timeout(n, pk->to), kith_rtt_possible_us(n, pk->to)) +
+		4 * kith_load_lag_us(n);
 
-	return (usual_us << ((w->losses > 0 ? w->losses - 1 : 0) + is_unmeasured)) +
-	       (kith_rtt_has_random_loss(n, n->own->peer) ? 0 : kith_crossing_backlog_us(n) / 8);
+	return kith_us_max(usual_us << (w->losses > 0 ? w->losses - 1 : 0),
+			   is_burst ? burst_timeout_us : 0);
 }
 
 /* Returns whether a service or an event may go now. If other members have much news too, they all
@@ -265,8 +271,7 @@ static bool is_open(struct kith_node *n, struct kith_send_window *w, const struc
 			own_turn_us(n, kith_us_min(backlog_us,
 						   HOLD_ROUND_TRIPS * kith_rtt_expected_us(n, to)));
 	}
-	w->busy_until = kith_us_max(n->now, w->paused_until) +
-			kith_us_max(kith_rtt_timeout(n, to), 2 * w->last_rtt_us);
+	w->busy_until = kith_us_max(n->now, w->paused_until) + kith_rtt_timeout(n, to);
 	if (n->now < w->paused_until)
 		wake_at(n, w->paused_until);
 	return (n->now >= w->paused_until || n->own->is_over) && w->flying < w->size;
@@ -294,7 +299,7 @@ static struct kith_peer *receiver_of(struct kith_node *n, struct kith_send_windo
 	    (n->now < w->busy_until || w->flying > 0))
 		return p;
 	if (n->now >= w->picked_at + KITH_RTT_MAX && n->now >= w->shrunk_at + KITH_RTT_MAX)
-		w->last_rtt_us = w->losses = 0;
+		w->losses = 0;
 	p = kith_zone_pick_in(n, group);
 	if (p != NULL)
 		w->receiver = p->record->mid;
@@ -354,8 +359,8 @@ static void send_datagram(struct kith_node *n, struct shipment *s)
 		const uint32_t put_id = kith_packet_add_put(n, &s->packet);
 
 		n->zones->list[to->zone].is_introduced = true;
-		w->flights[s->flight] =
-			(struct flight){put_id, to->slot, n->now, n->now + timeout_us(n, w, to)};
+		w->flights[s->flight] = (struct flight){put_id, to->slot, n->now,
+							n->now + timeout_us(n, w, &s->packet)};
 		w->flying++;
 		wake_at(n, w->flights[s->flight].lost_at);
 	}

@@ -87,12 +87,36 @@ static void an_acknowledged_record_crosses_once_and_is_not_announced(void **stat
 static void only_the_receiver_ends_the_repeats_and_they_back_off(void **state)
 {
 	(void)state;
-	add(KITH_PARCEL_BULK, true, 1);
+	kith_rtt_sample(f.n, peers[NEAR], KITH_MS);
+	add(KITH_PARCEL_CONTROL, true, 1);
 	acknowledge(1);
 	fix_run(&f, 20 * KITH_SECOND);
 	assert_int_equal(crossed(KITH_MSG_RECORD), 6);
 	assert_int_equal(f.n->crossing->count, 0);
 	assert_false(kith_timer_is_set(&f.n->crossing->timer));
+}
+
+static void a_burst_is_not_repeated_while_it_may_be_queued(void **state)
+{
+	(void)state;
+	kith_rtt_sample(f.n, peers[NEAR], KITH_MS);
+	add(KITH_PARCEL_BULK, true, 1);
+	fix_run(&f, 900 * KITH_MS);
+	assert_int_equal(crossed(KITH_MSG_RECORD), 1);
+	fix_run(&f, 200 * KITH_MS);
+	assert_int_equal(crossed(KITH_MSG_RECORD), 2);
+}
+
+static void the_first_acknowledgement_measures_a_long_path(void **state)
+{
+	(void)state;
+	add(KITH_PARCEL_CONTROL, true, 1);
+	fix_run(&f, 1700 * KITH_MS);
+	acknowledge(0);
+	assert_int_equal(crossed(KITH_MSG_RECORD), 1);
+	for (uint32_t i = NEAR; i < PEOPLE; i++)
+		assert_in_range(kith_rtt_expected_us(f.n, peers[i]), 1700 * KITH_MS,
+				1710 * KITH_MS);
 }
 
 static void the_window_follows_the_queue_and_control_passes_it(void **state)
@@ -180,6 +204,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_acknowledged_record_crosses_once_and_is_not_announced),
 		TEST(only_the_receiver_ends_the_repeats_and_they_back_off),
+		TEST(a_burst_is_not_repeated_while_it_may_be_queued),
+		TEST(the_first_acknowledgement_measures_a_long_path),
 		TEST(the_window_follows_the_queue_and_control_passes_it),
 		TEST(a_small_backlog_pauses_briefly),
 		TEST(only_lone_recent_news_gets_one_reminder),
