@@ -41,6 +41,7 @@ void kith_search_reported(struct kith_node *n, const struct kith_peer *suspect)
 	probe_successors(n, 1, KITH_CAUSE_SUCCESSOR);
 }
 
+/* The round of a reported member would end the search, because only a new silence continues it. */
 void kith_search_zone(struct kith_node *n, const struct kith_peer *p)
 {
 	const uint32_t count = n->peers->count, at = kith_rng_below(&n->rng, count);
@@ -50,7 +51,7 @@ void kith_search_zone(struct kith_node *n, const struct kith_peer *p)
 		struct kith_peer *q = kith_ring_at(n, (at + i) % count);
 
 		if (q == p || q->is_self || !kith_zone_is_same(n, q, p) ||
-		    !kith_ring_is_unsuspected(q) || is_probed(n, q))
+		    q->status != KITH_STATUS_ALIVE || kith_peer_case(q) != NULL || is_probed(n, q))
 			continue;
 		left = kith_queue_round(n, q, KITH_CAUSE_ZONE) ? left - 1 : 0;
 	}
