@@ -271,7 +271,8 @@ static void charge(const struct kith_node *n, struct kith_budget *b, enum kith_a
 				    n->now + (a == KITH_ACCOUNT_DATA ? 5 : 8) * burst_us(b) / 4);
 }
 
-/* The regular probe may not visit a path for many seconds, and data can fill it much sooner. */
+/* The regular probe may not visit a path for many seconds, and data can fill it much sooner. A far
+ * member may not know a new session yet, and its lost ping would mark the path as lossy for minutes. */
 static void sample_soon(struct kith_node *n, const struct kith_peer *p, size_t bytes)
 {
 	struct kith_budget *b = &zone_of(n, p)->budget;
@@ -280,7 +281,7 @@ static void sample_soon(struct kith_node *n, const struct kith_peer *p, size_t b
 		b->unsampled_bytes += (uint32_t)bytes;
 	if (b->unsampled_bytes < KITH_BUDGET_SAMPLE_BYTES || n->now < b->sample_at || p == NULL ||
 	    !kith_peer_is_up(p) || kith_peer_case(p) != NULL || !KITH_USES(n, BUDGET) ||
-	    kith_timer_is_set(&n->budgets->sample))
+	    kith_timer_is_set(&n->budgets->sample) || (!p->heard_session && !kith_zone_is_near(n, p)))
 		return;
 	b->unsampled_bytes = 0;
 	b->sample_at = n->now + n->timing.probe_timeout;
