@@ -113,7 +113,11 @@ void kith_budget_answered(struct kith_node *n, const struct kith_peer *p,
 	b->unsampled_bytes = 0;
 	kith_budget_heard(n, p);
 	if (speed == KITH_ANSWER_PROMPT) {
-		if (b->halvings == 0 || n->now < b->raise_at)
+		/* Only the probes that the low level holds back can show that a far path works
+		 * again. */
+		if (b->halvings == 0 || (n->now < b->raise_at &&
+					 (p->zone == n->zones->own ||
+					  level_of(b) >= accounts[KITH_ACCOUNT_PROBE].doublings)))
 			return;
 		set_level(n, p, level_of(b) + 1, NULL);
 		b->raise_at = n->now + n->timing.period / 2;
@@ -272,7 +276,8 @@ static void charge(const struct kith_node *n, struct kith_budget *b, enum kith_a
 }
 
 /* The regular probe may not visit a path for many seconds, and data can fill it much sooner. A far
- * member may not know a new session yet, and its lost ping would mark the path as lossy for minutes. */
+ * member may not know a new session yet, and its lost ping would mark the path as lossy for
+ * minutes. */
 static void sample_soon(struct kith_node *n, const struct kith_peer *p, size_t bytes)
 {
 	struct kith_budget *b = &zone_of(n, p)->budget;
@@ -281,7 +286,8 @@ static void sample_soon(struct kith_node *n, const struct kith_peer *p, size_t b
 		b->unsampled_bytes += (uint32_t)bytes;
 	if (b->unsampled_bytes < KITH_BUDGET_SAMPLE_BYTES || n->now < b->sample_at || p == NULL ||
 	    !kith_peer_is_up(p) || kith_peer_case(p) != NULL || !KITH_USES(n, BUDGET) ||
-	    kith_timer_is_set(&n->budgets->sample) || (!p->heard_session && !kith_zone_is_near(n, p)))
+	    kith_timer_is_set(&n->budgets->sample) ||
+	    (!p->heard_session && !kith_zone_is_near(n, p)))
 		return;
 	b->unsampled_bytes = 0;
 	b->sample_at = n->now + n->timing.probe_timeout;

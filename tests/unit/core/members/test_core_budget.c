@@ -31,8 +31,8 @@ static int setup(void **state)
 	(void)state;
 	fix_setup(&f);
 	kith_period_stop(f.n);
-	near = fill_zone("", KITH_ZONE_LEAST);
-	far = fill_zone("a", KITH_ZONE_LEAST);
+	near = fill_zone("", KITH_ZONE_WATCHFUL);
+	far = fill_zone("a", KITH_ZONE_WATCHFUL);
 	lone = fill_zone("b", 1);
 	f.n->now = f.now += 10 * KITH_SECOND; /* pays for the gossip about them */
 	return 0;
@@ -263,6 +263,21 @@ static void all_zones_share_the_budget_of_the_node(void **state)
 	assert_false(kith_budget_has(f.n, near, KITH_TRAFFIC_URGENT));
 }
 
+static void a_far_path_regains_its_probe_rate_without_the_hold(void **state)
+{
+	const uint64_t data_bytes_per_s = 2000 << 5;
+
+	(void)state;
+	shrink(near);
+	shrink(far);
+	for (int i = 0; i < 7; i++) {
+		kith_budget_answered(f.n, near, KITH_ANSWER_PROMPT);
+		kith_budget_answered(f.n, far, KITH_ANSWER_PROMPT);
+	}
+	assert_int_equal(rate(near), LEAST_BYTES_PER_S);
+	assert_int_equal(rate(far), PROBE_BYTES_PER_S + PROBE_BYTES_PER_S / 2 + data_bytes_per_s);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -270,6 +285,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(lower_priorities_stop_first),
 		TEST(accounts_are_separate),
+		TEST(a_far_path_regains_its_probe_rate_without_the_hold),
 		TEST(omitted_extras_and_gossip_count_as_deferred),
 		TEST(the_rate_falls_fast_and_rises_slowly),
 		TEST(random_loss_leaves_a_usable_rate),
