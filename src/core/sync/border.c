@@ -44,9 +44,6 @@ static void begin_watch(struct kith_node *n, const struct kith_peer *p, const ui
 
 	if (rank == KITH_ZONE_REPAIRERS)
 		return;
-	/* Nothing is under way at the end of a partition. */
-	if (turn_of(n, p, rank) == 0 && n->peers->isolated && kith_partner_try(n, p))
-		return;
 	b->watched = p->record->mid;
 	b->their_root = kith_get_u64(root);
 	b->local_sum = n->peers->leaf_sum;
@@ -77,6 +74,10 @@ void kith_border_on_root(struct kith_node *n, struct kith_peer *p, const uint8_t
 	if (differs && n->now < b->hurry_until && p->zone != b->synced_zone &&
 	    turn_of(n, p, 0) == 0 && kith_partner_try(n, p))
 		b->hurry_until = 0;
+	/* No copy of an outage's news is under way, and under churn no digest stands still. */
+	if (differs && n->now < n->zones->list[p->zone].heals_until &&
+	    turn_of(n, p, kith_partner_repair_rank(n)) == 0 && kith_partner_try(n, p))
+		return;
 	/* One member must not keep the watch to itself with pings. */
 	if (!kith_timer_is_set(&b->timer) && differs && (is_answer || !is_watched(n, p)))
 		begin_watch(n, p, root);
