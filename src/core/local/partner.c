@@ -25,7 +25,7 @@ bool kith_partners_init(struct kith_node *n)
 {
 	struct kith_partners *s = n->partners;
 
-	s->began = s->synced = s->differs_since = s->crowded = KITH_NEVER;
+	s->began = s->synced = s->differs_since = KITH_NEVER;
 	s->wait = KITH_PARTNER_FIRST;
 	s->gap = KITH_SYNC_GAP_NEW;
 	return kith_timer_init(n, &s->timer, KITH_TIMER_PARTNER, NULL);
@@ -213,16 +213,6 @@ void kith_partner_on_timer(struct kith_node *n, void *owner)
 		kith_timer_set(n, &s->timer, kith_us_add(n->now, s->wait));
 }
 
-/* Returns until when gossip leaves news to synchronisations. While much is missing, each of them
- * brings more than a hundred datagrams would. This lasts for a while and does not recur soon. */
-static kith_us bulk_until(const struct kith_partners *s)
-{
-	if (s->gap >= KITH_SYNC_GAP_USUAL || s->crowded == KITH_NEVER)
-		return 0;
-	return kith_us_min(kith_us_add(s->synced, KITH_SYNC_GAP_USUAL),
-			   kith_us_add(s->crowded, KITH_CROWD_TIME));
-}
-
 /* Older daemons and some embedded members state no readiness, so their join has to do. But an earlier
  * sync peer may have joined through this node, and then knows nothing more. */
 bool kith_partner_is_ready(const struct kith_node *n, const struct kith_mid *peer, uint32_t hello_flags)
@@ -279,14 +269,10 @@ void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint3
 	kith_trace(n, is_ours ? "sync.own" : "sync.other", kith_peer_find(n, peer),
 		   news > 0 ? "news" : "nothing new");
 	s->differs_since = KITH_NEVER;
-	if (news >= KITH_SYNC_BULK(n)) {
+	if (news >= KITH_SYNC_BULK(n))
 		s->gap = KITH_SYNC_GAP_NEW;
-		if (kith_us_elapsed(s->crowded, n->now) >= KITH_CROWD_AGAIN)
-			s->crowded = n->now;
-	} else if (is_ours) { /* what still brings something is no view that cannot become equal */
+	else if (is_ours) /* what still brings something is no view that cannot become equal */
 		s->gap = kith_us_min(2 * s->gap, news > 0 ? KITH_SYNC_GAP_USUAL : KITH_SYNC_GAP);
-	}
-	n->gossip->bulk_until = bulk_until(s);
 	s->is_catching_up = news > 0 && s->gap < KITH_SYNC_GAP;
 	if (s->is_joined) {
 		if (s->is_catching_up)
@@ -330,8 +316,7 @@ static void count_agreement(struct kith_node *n, bool differs)
 	s->agreed_sum = n->peers->leaf_sum;
 	if (differs)
 		return;
-	if (s->agreed < KITH_AGREED && ++s->agreed == KITH_AGREED)
-		kith_gossip_known(n);
+	s->agreed += s->agreed < KITH_AGREED;
 	if (s->agreed == KITH_AGREED) {
 		s->is_catching_up = false;
 		if (n->stats.sessions == 1) /* later introductions may carry a renewed certificate */

@@ -41,7 +41,6 @@ struct kith_partners {
 	kith_us gap;           /* between two that we start */
 	kith_us began, synced; /* the last that we started, and any; KITH_NEVER */
 	kith_us backoff_until; /* of an overloaded node; 0 = not drawn yet */
-	kith_us crowded;       /* since when they bring much, KITH_CROWD_AGAIN ago at most; KITH_NEVER */
 	kith_us differs_since; /* first ack with another root; KITH_NEVER: none is unexplained */
 	uint64_t differs_sum;  /* of the local view at that time */
 	bool is_catching_up;   /* another one is due at the timer, whatever comes meanwhile */

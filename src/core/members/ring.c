@@ -205,7 +205,8 @@ void kith_ring_check(const struct kith_node *n)
 
 /* --- choosing ------------------------------------------------------------------------------------- */
 
-bool kith_ring_is_unsuspected(const struct kith_peer *p)
+/* Alive, and no round of ours has failed since it last answered one. */
+static bool is_unsuspected(const struct kith_peer *p)
 {
 	const struct kith_case *c = kith_peer_case(p);
 
@@ -228,7 +229,7 @@ struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct
 
 		if (p->is_self)
 			break;
-		if (!kith_ring_is_unsuspected(p))
+		if (!is_unsuspected(p))
 			continue;
 		if (kith_zone_is_near(n, p))
 			return p;

@@ -124,9 +124,6 @@ enum {
 	KITH_GOSSIP_MAX = 16384,
 	/* Those of the lazy lane: some seconds of gossip. */
 	KITH_GOSSIP_LAZY_MAX = 128,
-	/* So many records waiting, and while synchronisations bring much (core/local/partner.h) no datagram
-	 * of gossip is sent: of those in a mass start 99 of 100 records were known. */
-	KITH_GOSSIP_CROWD = 64,
 	/* So many acks in a row with our root, and all have been told what we know. */
 	KITH_AGREED = 4,
 	/* TCP connections in all, and those of which nobody has proven who it is. */
@@ -343,10 +340,6 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_SYNC_GAP (10 * KITH_SECOND)     /* between two syncs that we start, at most */
 #define KITH_SYNC_GAP_USUAL (1 * KITH_SECOND) /* once a root was equal */
 #define KITH_SYNC_GAP_NEW (200 * KITH_MS)    /* and while they bring much */
-/* So long gossip is left to synchronisations, once in so long: whoever has much to say each time could
- * silence it. */
-#define KITH_CROWD_TIME (30 * KITH_SECOND)
-#define KITH_CROWD_AGAIN (600 * KITH_SECOND)
 #define KITH_UNDER_WAY (500 * KITH_MS)       /* roots that differ for longer mean more than news */
 #define KITH_CONVICTED (600 * KITH_SECOND)   /* gossip of a deliverer of forgeries is ignored */
 #define KITH_FLAP_HALF_LIFE (600 * KITH_SECOND)

@@ -67,10 +67,6 @@ void kith_border_on_root(struct kith_node *n, struct kith_peer *p, const uint8_t
 
 	if (differs)
 		kith_carrier_remind(n, p, KITH_MSG_HAVE);
-	if (differs && is_answer &&
-	    (kith_rtt_has_light_loss(n, p) || kith_rtt_has_random_loss(n, p)) &&
-	    kith_partner_is_stuck(n, &b->standstill, kith_get_u64(root) ^ n->peers->leaf_sum))
-		(void)kith_partner_try(n, p);
 	if (differs && n->now < b->hurry_until && p->zone != b->synced_zone &&
 	    turn_of(n, p, 0) == 0 && kith_partner_try(n, p))
 		b->hurry_until = 0;

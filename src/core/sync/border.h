@@ -20,9 +20,8 @@ struct kith_border {
 	struct kith_mid watched;
 	uint64_t their_root, local_sum; /* at its last answer */
 	kith_us gap_us;			/* between two pings */
-	struct kith_standstill standstill;
-	kith_us hurry_until; /* a larger zone needs no watch, because a sync has just brought much
-			      */
+	kith_us hurry_until;  /* a larger zone needs no watch, because a sync has just brought much
+			       */
 	uint16_t synced_zone; /* of that sync */
 	uint32_t pings;
 	bool is_asked; /* the last ping has no answer yet */
@@ -34,7 +33,9 @@ void kith_border_fini(struct kith_node *n);
  * of a local round. */
 void kith_border_on_root(struct kith_node *n, struct kith_peer *p, const uint8_t root[8],
 			 bool differs, bool is_answer);
-/* Call it when a sync has brought news, because no backup carries those records to other zones. */
+/* Call it when a sync has brought news. A repairer then pings a far member, because no backup
+ * carries those records there, and because only the ack shows the events that a restarted zone
+ * lacks. */
 void kith_border_on_news(struct kith_node *n, const struct kith_stream *s, uint32_t records);
 /* Returns whether a dialled stream has done its job with the handshake. During a partition all
  * hosts dial their seeds and the failed members, and each would fetch the same records when the

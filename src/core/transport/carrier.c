@@ -231,15 +231,6 @@ void kith_carrier_event(struct kith_node *n, const struct kith_mid *origin,
 	kith_crossing_note_load(n, KITH_PARCEL_BULK, envelope->blob.len);
 	if (is_near(n, origin))
 		note_event(n, head->blob);
-	if (!becomes_backup(n, origin, false, &terms))
-		return;
-	/* A fetch would cost a round trip more, so the first near backup sends a lone event whole.
-	 */
-	if (!terms.is_spare && kith_crossing_backlog_us(n) == 0 && is_near(n, origin)) {
-		terms.is_spare = true;
-		terms.delay_us = gather_us;
-		kith_crossing_add(n, &terms, envelope, 1);
-	} else {
+	if (becomes_backup(n, origin, false, &terms))
 		kith_crossing_add(n, &terms, head, 1);
-	}
 }

@@ -156,14 +156,6 @@ void kith_gossip_put(struct kith_node *n, uint32_t *r, struct kith_fact *record,
 	start_tick(n, 1 + kith_rng_below(&n->rng, (uint32_t)phase_us));
 }
 
-void kith_gossip_known(struct kith_node *n)
-{
-	const uint8_t sends = kith_gossip_sends(n->peers->count, true);
-
-	kith_rumors_demote(n, KITH_LANE_RECORD, sends);
-	kith_rumors_demote(n, KITH_LANE_SERVICE, sends);
-}
-
 /* --- telling --------------------------------------------------------------------------------- */
 
 static uint8_t sends_in(const struct kith_node *n, int lane, bool is_thorough)
@@ -293,13 +285,6 @@ void kith_gossip_fill(struct kith_node *n, struct kith_packet *pk)
 	kith_budget_spend(n, pk->to, KITH_TRAFFIC_DATA, pk->paid_len);
 }
 
-/* Probes and acks take some of it along all the same. */
-static bool is_left_to_syncs(const struct kith_node *n)
-{
-	return n->gossip->count > KITH_GOSSIP_CROWD && n->gossip->busy[KITH_LANE_URGENT] == 0 &&
-	       n->now < n->gossip->bulk_until;
-}
-
 static bool is_announcing_briefly(const struct kith_node *n)
 {
 	uint64_t sends = 0;
@@ -371,7 +356,7 @@ static void relay_now(struct kith_node *n, const struct kith_peer *except)
 {
 	int i;
 
-	if (!KITH_USES(n, EAGER_GOSSIP) || is_left_to_syncs(n) || !kith_load_may_gossip(n))
+	if (!KITH_USES(n, EAGER_GOSSIP) || !kith_load_may_gossip(n))
 		return;
 	for (i = 0; i < KITH_GOSSIP_FANOUT; i++)
 		if (!kith_bucket_take(&n->gossip->relayed, n->now, 30, 30))
@@ -425,6 +410,6 @@ void kith_gossip_on_tick(struct kith_node *n, void *owner)
 	kith_tree_flush(n);
 	/* What is left may be news to nobody here (a peer's record among two): the next record, or
 	 * the next probe of somebody else, takes it along. */
-	if (is_left_to_syncs(n) || !kith_load_may_gossip(n) || tell_peers(n, NULL))
+	if (!kith_load_may_gossip(n) || tell_peers(n, NULL))
 		start_tick(n, n->timing.gossip_tick);
 }

@@ -14,8 +14,7 @@
  *
  * Gossip is for what is fresh. What a synchronisation brought others have known for a while, and
  * many of it at once are more than datagrams carry: a few of them are told lazily, the rest is left
- * to synchronisations; while these bring much, a crowded queue sends no datagrams of its own unless
- * something is urgent. And when one member after the other has our root, all have been told.
+ * to synchronisations.
  */
 #ifndef KITH_CORE_GOSSIP_H
 #define KITH_CORE_GOSSIP_H
@@ -39,8 +38,6 @@ void kith_gossip_route(struct kith_node *n, uint32_t number, const struct kith_f
 		       uint8_t depth);
 /* Records whether an answered probe needed more than its first ping, as an estimate of loss. */
 void kith_gossip_note_probe(struct kith_node *n, bool was_retried);
-/* Others know what we know: the news of joins, changes and services goes on lazily. */
-void kith_gossip_known(struct kith_node *n);
 /* Returns the priority of the queued records in the budget. */
 enum kith_traffic kith_gossip_traffic(const struct kith_node *n);
 /* Fills the rest of a packet with rumors, if the budget has room. Remote members seldom get any. */

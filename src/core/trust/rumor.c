@@ -123,22 +123,3 @@ void kith_rumor_sent(struct kith_node *n, uint32_t number)
 	r->sent++;
 	append(n, number);
 }
-
-void kith_rumors_demote(struct kith_node *n, enum kith_lane lane, uint8_t sends)
-{
-	struct kith_gossip *g = n->gossip;
-	uint32_t number;
-
-	while ((number = most_sent(n, lane)) != 0) {
-		struct kith_rumor *r = kith_rumor_at(n->gossip, number);
-
-		if (r->sent >= sends || g->lazy_count >= KITH_GOSSIP_LAZY_MAX) {
-			kith_rumor_remove(n, number);
-			continue;
-		}
-		unlink_rumor(n, r);
-		r->lane = KITH_LANE_LAZY;
-		g->lazy_count++;
-		append(n, number);
-	}
-}

@@ -52,7 +52,6 @@ struct kith_gossip {
 	uint32_t picks; /* counts slots for the fifth */
 	struct kith_timer tick;
 	struct kith_bucket relayed; /* datagrams of news relayed on receipt */
-	kith_us bulk_until;	    /* synchronisations carry most news until then */
 	struct kith_timer news;	    /* fires when the current input is handled */
 	bool has_news;		    /* a record was to be relayed on receipt */
 	uint8_t observer_turn;	    /* counts announcements to observers */
@@ -78,7 +77,5 @@ struct kith_rumor *kith_rumor_of(const struct kith_node *n, uint32_t r,
 void kith_rumor_remove(struct kith_node *n, uint32_t number);
 /* Counts one send, which moves the rumor behind those with fewer sends. */
 void kith_rumor_sent(struct kith_node *n, uint32_t number);
-/* Moves a lane's rumors to the lazy lane. Removes those that have `sends` sends or do not fit. */
-void kith_rumors_demote(struct kith_node *n, enum kith_lane lane, uint8_t sends);
 
 #endif

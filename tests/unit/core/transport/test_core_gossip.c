@@ -49,14 +49,6 @@ static void tell(struct scene *s)
 	kith_gossip_fill(s->f.n, &pk);
 }
 
-static bool tells_on_receipt(struct scene *s)
-{
-	fix_forget(&s->f);
-	kith_gossip_relay(s->f.n, NULL);
-	fix_collect(&s->f);
-	return fix_count(&s->f, KITH_OUT_DATAGRAM) > 0;
-}
-
 static void more_members_are_told_more_often(void **state)
 {
 	(void)state;
@@ -209,77 +201,6 @@ static void the_lazy_lane_is_short(void **state)
 	fix_end(&s.f);
 }
 
-/* A refutation is told on whoever knows our root; a join that was told some times is not. */
-static void what_others_know_is_told_lazily(void **state)
-{
-	struct scene s;
-	int i;
-
-	(void)state;
-	scene_setup(&s, 3);
-	put(&s, 0, KITH_LANE_RECORD);
-	for (i = 0; i < kith_gossip_sends(4, true); i++)
-		tell(&s);
-	put(&s, 1, KITH_LANE_RECORD);
-	put(&s, 2, KITH_LANE_URGENT);
-	kith_gossip_known(s.f.n);
-	assert_null(rumor(&s, 0));
-	assert_int_equal(rumor(&s, 1)->lane, KITH_LANE_LAZY);
-	assert_int_equal(rumor(&s, 2)->lane, KITH_LANE_URGENT);
-	assert_int_equal(s.f.n->gossip->lazy_count, 1);
-	assert_int_equal(s.f.n->gossip->busy[KITH_LANE_RECORD], 0);
-	for (i = 0; i < kith_gossip_sends(4, true); i++)
-		tell(&s);
-	assert_null(rumor(&s, 1));
-	assert_int_equal(s.f.n->gossip->lazy_count, 0);
-	fix_end(&s.f);
-}
-
-/* In a mass start nearly all that datagrams would carry is known: synchronisations bring it. What is
- * urgent does not wait for them, and when they bring little gossip goes on. */
-static void a_crowded_queue_is_left_to_synchronisations(void **state)
-{
-	struct scene s;
-	uint32_t i;
-
-	(void)state;
-	scene_setup(&s, KITH_GOSSIP_CROWD + 2);
-	kith_partner_synced(s.f.n, &s.peers[0]->record->mid, KITH_SYNC_BULK(s.f.n), false);
-	for (i = 0; i < KITH_GOSSIP_CROWD; i++)
-		put(&s, i, KITH_LANE_RECORD);
-	assert_true(tells_on_receipt(&s));
-	put(&s, i++, KITH_LANE_RECORD);
-	assert_false(tells_on_receipt(&s));
-	put(&s, i, KITH_LANE_URGENT);
-	assert_true(tells_on_receipt(&s));
-	drop(&s, i);
-	assert_false(tells_on_receipt(&s));
-	s.f.n->now += KITH_SYNC_GAP_USUAL;
-	assert_true(tells_on_receipt(&s));
-	fix_end(&s.f);
-}
-
-/* A member that synchronises all the time, and has much to say each time, keeps nobody silent. */
-static void a_crowd_comes_to_an_end(void **state)
-{
-	struct scene s;
-	kith_us at;
-	uint32_t i;
-
-	(void)state;
-	scene_setup(&s, KITH_GOSSIP_CROWD + 1);
-	for (i = 0; i <= KITH_GOSSIP_CROWD; i++)
-		put(&s, i, KITH_LANE_RECORD);
-	for (at = 0; at < 2 * KITH_CROWD_AGAIN; at += KITH_SECOND / 2) {
-		kith_partner_synced(s.f.n, &s.peers[0]->record->mid, KITH_SYNC_BULK(s.f.n), false);
-		assert_int_equal(tells_on_receipt(&s), at % KITH_CROWD_AGAIN >= KITH_CROWD_TIME);
-		for (i = 0; i <= KITH_GOSSIP_CROWD; i++)
-			put(&s, i, KITH_LANE_RECORD);
-		s.f.n->now += KITH_SECOND / 2;
-	}
-	fix_end(&s.f);
-}
-
 static void an_empty_queue_keeps_little(void **state)
 {
 	struct scene s;
@@ -306,9 +227,6 @@ int main(void)
 		cmocka_unit_test(lists_stay_whole),
 		cmocka_unit_test(without_memory_the_most_told_makes_room),
 		cmocka_unit_test(the_lazy_lane_is_short),
-		cmocka_unit_test(what_others_know_is_told_lazily),
-		cmocka_unit_test(a_crowded_queue_is_left_to_synchronisations),
-		cmocka_unit_test(a_crowd_comes_to_an_end),
 		cmocka_unit_test(an_empty_queue_keeps_little),
 	};
 
