@@ -61,10 +61,17 @@ void kith_timeout_follow_path(const struct kith_node *n, struct kith_round *r)
 			r->direct_us,
 			kith_us_min(n->timing.period,
 				    HEALING_ROUND_TRIPS * kith_rtt_expected_us(n, r->target)));
-	/* A member that was never measured may be far beyond the path's mean. */
-	if (r->is_new)
-		r->relay_us = kith_us_max(r->relay_us, 5 * kith_rtt_possible_us(n, r->target) / 4 -
-							       r->direct_us);
+	/* A member that was never measured may be far beyond the path's mean. The search of a lost
+	 * zone would pay for the cautious estimate at each step. */
+	if (r->is_new) {
+		const bool is_search =
+			r->cause == KITH_CAUSE_ZONE || r->cause == KITH_CAUSE_USED || r->is_blind;
+		const kith_us rtt_us = !is_search && kith_rtt_is_unknown(n, r->target)
+					       ? KITH_RTT_UNKNOWN
+					       : kith_rtt_possible_us(n, r->target);
+
+		r->relay_us = kith_us_max(r->relay_us, 5 * rtt_us / 4 - r->direct_us);
+	}
 }
 
 /* Local health and the path's estimate may both reflect one delay, so they do not multiply. */

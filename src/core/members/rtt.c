@@ -106,12 +106,14 @@ kith_us kith_rtt_expected_us(const struct kith_node *n, const struct kith_peer *
 
 kith_us kith_rtt_possible_us(const struct kith_node *n, const struct kith_peer *p)
 {
-	const struct kith_rtts *path = &n->zones->list[p->zone].rtts;
 	const struct kith_talk *t = kith_talk_of(n, p);
 
-	if (p->zone != n->zones->own && path->samples == 0)
-		return KITH_RTT_UNKNOWN;
-	return t != NULL && t->rtt_us >= 0 ? t->rtt_us : path->farthest_us;
+	return t != NULL && t->rtt_us >= 0 ? t->rtt_us : n->zones->list[p->zone].rtts.farthest_us;
+}
+
+bool kith_rtt_is_unknown(const struct kith_node *n, const struct kith_peer *p)
+{
+	return !kith_zone_is_near(n, p) && n->zones->list[p->zone].rtts.samples == 0;
 }
 
 kith_us kith_rtt_timeout(const struct kith_node *n, const struct kith_peer *p)

@@ -41,6 +41,7 @@ struct flight {
 	uint32_t put_id; /* 0: unused */
 	uint32_t to_slot;
 	kith_us sent_at, lost_at;
+	bool is_of_burst;
 };
 
 struct kith_send_window {
@@ -50,6 +51,7 @@ struct kith_send_window {
 	uint32_t flying, size, losses; /* losses: in a row */
 	kith_us least_rtt_us;	       /* of this burst */
 	kith_us jitter_us;	       /* of the path before this burst */
+	bool is_clear;		       /* the last acknowledgement of this burst met no queue */
 	kith_us picked_at, shrunk_at, paused_until;
 	kith_us busy_until; /* a service or an event after this time begins a new burst */
 };
@@ -188,6 +190,7 @@ static void follow_queue(struct kith_node *n, struct kith_send_window *w, const 
 	w->least_rtt_us = kith_us_min(w->least_rtt_us, rtt_us);
 	queue_us = rtt_us - (is_shared ? kith_us_min(w->least_rtt_us, path->least)
 				       : w->least_rtt_us + w->jitter_us);
+	w->is_clear = rtt_us - path->least <= queue_target_us + w->jitter_us;
 	if (queue_us <= queue_target_us)
 		w->size += w->size < WINDOW_MAX && 2 * w->flying >= w->size;
 	else if (w->size > 1)
@@ -212,17 +215,22 @@ void kith_crossing_on_got(struct kith_node *n, const struct kith_peer *from, uin
 		}
 }
 
+/* A burst may only be queued behind the copies of other origins and for other groups, which the
+ * path's estimate does not show yet. */
 static void find_losses(struct kith_node *n, int group)
 {
 	struct kith_send_window *w = n->crossing->windows[group];
 
 	for (int i = 0; i < FLIGHTS; i++) {
 		const struct flight *f = &w->flights[i];
+		const kith_us lost_at = kith_us_max(
+			f->lost_at,
+			f->is_of_burst && !w->is_clear ? f->sent_at + burst_timeout_us : 0);
 
 		if (f->put_id == 0)
 			continue;
-		if (n->now < f->lost_at) {
-			wake_at(n, f->lost_at);
+		if (n->now < lost_at) {
+			wake_at(n, lost_at);
 			continue;
 		}
 		kith_trace(n, "crossing.lost", kith_peer_at(n, f->to_slot), NULL);
@@ -234,21 +242,15 @@ static void find_losses(struct kith_node *n, int group)
 	}
 }
 
-/* The first loss may only be a dead receiver, so the back-off begins with the second. A burst waits
- * behind the copies of other origins and for other groups, in a queue that no sample shows yet. */
+/* The first loss may only be a dead receiver, so the back-off begins with the second. */
 static kith_us timeout_us(const struct kith_node *n, const struct kith_send_window *w,
-			  const struct kith_packet *pk)
+			  const struct kith_peer *to)
 {
-	const bool is_burst =
-		pk->traffic == KITH_TRAFFIC_DATA &&
-		(2 * pk->len > KITH_DATA_PLAIN_MAX || kith_crossing_backlog_us(n) > 0) &&
-		!kith_rtt_has_random_loss(n, n->own->peer);
 	const kith_us usual_us =
-		kith_us_max(kith_rtt_timeout(n, pk->to), kith_rtt_possible_us(n, pk->to)) +
+		(kith_rtt_is_unknown(n, to) ? KITH_RTT_UNKNOWN : kith_rtt_timeout(n, to)) +
 		4 * kith_load_lag_us(n);
 
-	return kith_us_max(usual_us << (w->losses > 0 ? w->losses - 1 : 0),
-			   is_burst ? burst_timeout_us : 0);
+	return usual_us << (w->losses > 0 ? w->losses - 1 : 0);
 }
 
 /* Returns whether a service or an event may go now. If other members have much news too, they all
@@ -266,6 +268,7 @@ static bool is_open(struct kith_node *n, struct kith_send_window *w, const struc
 		w->size = backlog_us > 0 ? 1 : WINDOW_FIRST + (uint32_t)in_transit;
 		w->jitter_us = kith_us_min(3 * path->deviation, jitter_max_us);
 		w->least_rtt_us = KITH_NEVER;
+		w->is_clear = false;
 		w->paused_until =
 			n->now +
 			own_turn_us(n, kith_us_min(backlog_us,
@@ -357,10 +360,13 @@ static void send_datagram(struct kith_node *n, struct shipment *s)
 
 	if (s->has_copy) {
 		const uint32_t put_id = kith_packet_add_put(n, &s->packet);
+		const bool is_of_burst = s->packet.traffic == KITH_TRAFFIC_DATA &&
+					 (2 * s->packet.len > KITH_DATA_PLAIN_MAX ||
+					  kith_crossing_backlog_us(n) > 0);
 
 		n->zones->list[to->zone].is_introduced = true;
 		w->flights[s->flight] = (struct flight){put_id, to->slot, n->now,
-							n->now + timeout_us(n, w, &s->packet)};
+							n->now + timeout_us(n, w, to), is_of_burst};
 		w->flying++;
 		wake_at(n, w->flights[s->flight].lost_at);
 	}

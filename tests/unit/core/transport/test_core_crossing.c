@@ -87,7 +87,7 @@ static void an_acknowledged_record_crosses_once_and_is_not_announced(void **stat
 static void only_the_receiver_ends_the_repeats_and_they_back_off(void **state)
 {
 	(void)state;
-	kith_rtt_sample(f.n, peers[NEAR], KITH_MS);
+	kith_rtt_sample(f.n, peers[NEAR], 95 * KITH_MS); /* a timeout of 0.4 s */
 	add(KITH_PARCEL_CONTROL, true, 1);
 	acknowledge(1);
 	fix_run(&f, 20 * KITH_SECOND);
@@ -105,6 +105,16 @@ static void a_burst_is_not_repeated_while_it_may_be_queued(void **state)
 	assert_int_equal(crossed(KITH_MSG_RECORD), 1);
 	fix_run(&f, 200 * KITH_MS);
 	assert_int_equal(crossed(KITH_MSG_RECORD), 2);
+}
+
+static void a_burst_without_a_queue_repeats_a_loss_soon(void **state)
+{
+	(void)state;
+	kith_rtt_sample(f.n, peers[NEAR], KITH_MS);
+	add(KITH_PARCEL_BULK, true, 2);
+	acknowledge(0);
+	fix_run(&f, 250 * KITH_MS);
+	assert_int_equal(crossed(KITH_MSG_RECORD), 3);
 }
 
 static void the_first_acknowledgement_measures_a_long_path(void **state)
@@ -205,6 +215,7 @@ int main(void)
 		TEST(an_acknowledged_record_crosses_once_and_is_not_announced),
 		TEST(only_the_receiver_ends_the_repeats_and_they_back_off),
 		TEST(a_burst_is_not_repeated_while_it_may_be_queued),
+		TEST(a_burst_without_a_queue_repeats_a_loss_soon),
 		TEST(the_first_acknowledgement_measures_a_long_path),
 		TEST(the_window_follows_the_queue_and_control_passes_it),
 		TEST(a_small_backlog_pauses_briefly),
