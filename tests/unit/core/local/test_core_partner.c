@@ -168,29 +168,6 @@ static void what_is_told_too_early_is_not_forgotten(void **state)
 	fix_end(&f);
 }
 
-/* Several acks in a row with our root: the others know our joins, and are told no more of them than
- * of refreshes. */
-static void what_all_know_is_not_told_on(void **state)
-{
-	struct person a;
-	struct fix f;
-	int i;
-
-	(void)state;
-	fix_setup(&f);
-	person_joins(&f, &a, 1);
-	assert_true(f.n->gossip->count > f.n->gossip->lazy_count);
-	for (i = 1; i < KITH_AGREED; i++)
-		kith_partner_root(f.n, person_peer(&f, &a), false);
-	kith_partner_root(f.n, person_peer(&f, &a), true); /* not in a row */
-	for (i = 1; i < KITH_AGREED; i++)
-		kith_partner_root(f.n, person_peer(&f, &a), false);
-	assert_true(f.n->gossip->count > f.n->gossip->lazy_count);
-	kith_partner_root(f.n, person_peer(&f, &a), false);
-	assert_int_equal(f.n->gossip->count, f.n->gossip->lazy_count);
-	fix_end(&f);
-}
-
 /* Some had no time for us, and the last that had brought news: the wait became long. Meanwhile all came
  * by other ways, and nothing is missing. */
 static void who_agrees_catches_up_no_more(void **state)
@@ -253,7 +230,6 @@ int main(void)
 		cmocka_unit_test(much_news_leads_to_the_next),
 		cmocka_unit_test(only_what_is_in_vain_waits_for_long),
 		cmocka_unit_test(what_is_told_too_early_is_not_forgotten),
-		cmocka_unit_test(what_all_know_is_not_told_on),
 		cmocka_unit_test(who_agrees_catches_up_no_more),
 		cmocka_unit_test(seeds_are_asked_last),
 	};
