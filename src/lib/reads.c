@@ -183,13 +183,13 @@ static bool read_tally(const struct kith_node *n, uint32_t at, struct kith_tally
 		*t = (struct kith_tally){KITH_TALLY_BYTES, accounts[at], n->budgets->sent_bytes[at]};
 	} else if ((at -= KITH_ACCOUNT_COUNT + 1) < KITH_ACCOUNT_COUNT) {
 		*t = (struct kith_tally){KITH_TALLY_DEFERRED, accounts[at], n->budgets->deferred[at]};
-	} else if ((at -= KITH_ACCOUNT_COUNT) < KITH_ZONE_GROUPS) {
-		const struct kith_zone *z = &n->zones->list[at < n->zones->count ? at : 0];
+	} else if ((at -= KITH_ACCOUNT_COUNT) < n->zones->count) {
+		const struct kith_zone *z = &n->zones->list[at];
 
 		*t = (struct kith_tally){KITH_TALLY_BUDGET, z->name, kith_budget_rate(&z->budget)};
-		return at < n->zones->count && z->members > 0;
+		return z->members > 0;
 	} else {
-		at -= KITH_ZONE_GROUPS;
+		at -= n->zones->count;
 		*t = (struct kith_tally){KITH_TALLY_LIMITED, limits[at], n->limited[at]};
 	}
 	return true;
@@ -197,11 +197,9 @@ static bool read_tally(const struct kith_node *n, uint32_t at, struct kith_tally
 
 int kith_node_tallies(const struct kith_node *n, uint32_t *cursor, struct kith_tally *t)
 {
-	enum {
-		PLACES = KITH_CAUSE_COUNT + 2 * KITH_ACCOUNT_COUNT + 1 + KITH_ZONE_GROUPS + KITH_LIMITED_COUNT
-	};
+	enum { FIXED_PLACES = KITH_CAUSE_COUNT + 2 * KITH_ACCOUNT_COUNT + 1 + KITH_LIMITED_COUNT };
 
-	while (*cursor < PLACES)
+	while (*cursor < FIXED_PLACES + n->zones->count)
 		if (read_tally(n, (*cursor)++, t))
 			return 1;
 	return 0;

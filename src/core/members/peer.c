@@ -61,7 +61,7 @@ bool kith_peers_init(struct kith_node *n, const uint64_t secret[2])
 	kith_map_init(&ps->by_sid, &n->alloc, secret, sid_key_of, &ps->table);
 	ps->gone_due = ps->rejoined = KITH_NEVER;
 	ps->expiry_due_s = UINT32_MAX;
-	return kith_zones_init(n) && kith_timer_init(n, &ps->sweep, KITH_TIMER_SWEEP, NULL);
+	return kith_zones_reserve(n) && kith_timer_init(n, &ps->sweep, KITH_TIMER_SWEEP, NULL);
 }
 
 static void peer_free(struct kith_node *n, struct kith_peer *p)
@@ -175,7 +175,7 @@ static void note_record(struct kith_node *n, struct kith_peer *p)
 /* Room for one more peer in the ring and in the index by session. */
 static bool reserve(struct kith_node *n)
 {
-	return kith_ring_reserve(n) && kith_map_reserve(&n->peers->by_sid, 1);
+	return kith_ring_reserve(n) && kith_zones_reserve(n) && kith_map_reserve(&n->peers->by_sid, 1);
 }
 
 void kith_peers_expect(struct kith_node *n, uint64_t count)

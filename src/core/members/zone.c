@@ -16,7 +16,7 @@ static bool is_present(const struct kith_peer *p)
 	return p->status != KITH_STATUS_FAILED && p->status != KITH_STATUS_LEFT;
 }
 
-static bool has_room(struct kith_node *n)
+bool kith_zones_reserve(struct kith_node *n)
 {
 	struct kith_zones *zs = n->zones;
 	void *list = zs->list;
@@ -25,11 +25,6 @@ static bool has_room(struct kith_node *n)
 
 	zs->list = list;
 	return is_grown;
-}
-
-bool kith_zones_init(struct kith_node *n)
-{
-	return has_room(n);
 }
 
 void kith_zones_fini(struct kith_node *n)
@@ -48,7 +43,7 @@ static uint16_t place_of(struct kith_node *n, const char *name)
 			return (uint16_t)i;
 		place = zs->list[i].members == 0 ? i : place;
 	}
-	if (place == zs->count && !has_room(n))
+	if (place == zs->count && !kith_zones_reserve(n))
 		return zs->own;
 	zs->count += place == zs->count;
 	zs->list[place] = (struct kith_zone){0};
@@ -61,7 +56,7 @@ static bool is_larger(const struct kith_zone *a, const struct kith_zone *b)
 	return a->present != b->present ? a->present > b->present : strcmp(a->name, b->name) < 0;
 }
 
-/* An origin sends a copy to each group, so among very many zones only the largest are groups. */
+/* An origin sends a copy to each group, so among many zones only the largest are groups. */
 static uint32_t least_of_group(const struct kith_zones *zs)
 {
 	for (uint32_t least = KITH_ZONE_LEAST;; least++) {
@@ -69,7 +64,7 @@ static uint32_t least_of_group(const struct kith_zones *zs)
 
 		for (uint32_t i = 0; i < zs->count; i++)
 			groups += zs->list[i].present >= least;
-		if (groups <= KITH_ZONE_GROUPS)
+		if (groups <= (least < KITH_ZONE_WATCHFUL ? KITH_ZONE_SMALL_GROUPS : KITH_ZONE_GROUPS))
 			return least;
 	}
 }

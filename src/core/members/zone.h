@@ -8,8 +8,8 @@
  *	-> kith_zone_is_near(), kith_zone_is_same() -> core/members/ring, core/detector/probe,
  *	core/detector/helper choose by it
  *
- * A group is a zone of at least KITH_ZONE_LEAST members that are present, or all smaller zones
- * together; where even those are too few, they count to the largest zone. Whoever is alone at its
+ * A group is a zone with enough members that are present, two unless there are many zones, or all smaller
+ * zones together; where even those are too few, they count to the largest zone. Whoever is alone at its
  * site is thus watched as closely as anybody else. In a cluster of one zone everybody is near.
  */
 #ifndef KITH_CORE_ZONE_H
@@ -54,11 +54,12 @@ struct kith_zones {
 /* Where to look for members. */
 enum kith_where { KITH_ANYWHERE, KITH_NEAR, KITH_FAR };
 
-KITH_MUST_USE bool kith_zones_init(struct kith_node *n);
+/* Makes room for one more zone. */
+KITH_MUST_USE bool kith_zones_reserve(struct kith_node *n);
 void kith_zones_fini(struct kith_node *n);
 /* Counts p into the zone that its certificate names, and out of the one it is in. Whatever changes
- * its certificate or its status does so between the two. Without memory for a new zone, p counts to
- * the local one until its next change. */
+ * its certificate or its status does so between the two. If a new certificate names a zone for
+ * which there is no memory, p counts to the local one until its next change. */
 void kith_zone_enter(struct kith_node *n, struct kith_peer *p);
 void kith_zone_leave(struct kith_node *n, const struct kith_peer *p);
 /* Call it when a member has left its zone for good. */

@@ -124,7 +124,7 @@ enum {
 	KITH_GOSSIP_MAX = 16384,
 	/* Those of the lazy lane: some seconds of gossip. */
 	KITH_GOSSIP_LAZY_MAX = 128,
-	/* So many acks in a row with our root, and all have been told what we know. */
+	/* So many acks in a row with the local digest end the catching up. */
 	KITH_AGREED = 4,
 	/* TCP connections in all, and those of which nobody has proven who it is. */
 	KITH_STREAMS_MAX = 1024,
@@ -192,14 +192,16 @@ enum {
 	/* Records that wait for the tree, and its datagrams a second. Any more are only announced. */
 	KITH_TREE_PENDING = 64,
 	KITH_TREE_RATE = 200,
-	/* Zones that are groups of their own, and the members that one needs for that. */
+	/* Zones that are groups of their own, and the members that one needs for that. A small group saves
+	 * few copies, so it is one only among few groups. */
 	KITH_ZONE_GROUPS = 64,
+	KITH_ZONE_SMALL_GROUPS = 10,
 	KITH_ZONE_LEAST = 2,
 	/* Fewer members lack observers among themselves, and can all be silent by chance. */
 	KITH_ZONE_WATCHFUL = 4,
 	/* Observers in a member's zone; the others see what a zone can not: a cut around it. */
 	KITH_OBSERVERS_NEAR = 3,
-	/* Every eighth probe crosses zones. */
+	/* Every eighth probe crosses zones, except in a small group. */
 	KITH_ZONE_PROBE_FAR = 8,
 	/* Members of a zone that announce the news of each origin there to the far groups; and the groups
 	 * to which a third zone announces it, on average at most. */

@@ -5,6 +5,7 @@
  *
  * A different digest over there usually means that news is under way, or that another repairer is
  * at work. So the node pings that member again, and synchronises once neither digest has moved.
+ * The first repairer of a zone that returns from an outage does not wait.
  */
 #ifndef KITH_CORE_BORDER_H
 #define KITH_CORE_BORDER_H

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { MANY = 200 };
+enum { MANY = 300 };
 
 struct scene {
 	struct fix f;
@@ -57,11 +57,12 @@ static void a_far_path_is_long_until_it_has_a_sample(void **state)
 	struct scene s;
 
 	(void)state;
-	setup(&s, 4, 4, 4, 0);
+	setup(&s, 4, 4, 4, 1);
 	kith_rtt_sample(s.f.n, person_peer(&s.f, &s.people[8]), 7 * KITH_MS);
-	assert_int_equal(kith_rtt_possible_us(s.f.n, person_peer(&s.f, &s.people[1])), 0);
-	assert_int_equal(kith_rtt_possible_us(s.f.n, person_peer(&s.f, &s.people[4])), 2 * KITH_SECOND);
-	assert_int_equal(kith_rtt_possible_us(s.f.n, person_peer(&s.f, &s.people[9])), 7 * KITH_MS);
+	assert_true(kith_rtt_is_unknown(s.f.n, person_peer(&s.f, &s.people[4])));
+	assert_false(kith_rtt_is_unknown(s.f.n, person_peer(&s.f, &s.people[1])));
+	assert_false(kith_rtt_is_unknown(s.f.n, person_peer(&s.f, &s.people[9])));
+	assert_false(kith_rtt_is_unknown(s.f.n, person_peer(&s.f, &s.people[12]))); /* alone, so near */
 	fix_end(&s.f);
 }
 
@@ -162,19 +163,31 @@ static void among_many_zones_the_largest_are_groups(void **state)
 
 	(void)state;
 	setup(&s, 3, 0, 0, 0);
-	offices_join(&s, 0, KITH_ZONE_GROUPS - 1, 2);
+	offices_join(&s, 0, KITH_ZONE_GROUPS - 1, 4);
 	assert_int_equal(far_groups(&s), KITH_ZONE_GROUPS - 1);
-	offices_join(&s, KITH_ZONE_GROUPS - 1, 80, 2);
-	assert_int_equal(far_groups(&s), 1);
-	offices_join(&s, 80, 81, 3);
-	assert_int_equal(far_groups(&s), 2);
-	expect(&s, 4, 163);
-	for (uint32_t i = 0; i < 2 * 20; i++)
+	offices_join(&s, KITH_ZONE_GROUPS - 1, 68, 4);
+	assert_int_equal(far_groups(&s), 0);
+	offices_join(&s, 68, 69, 5);
+	expect(&s, 4 + 68 * 4, 5);
+	for (uint32_t i = 0; i < 8 * 4; i++)
 		remove_member(&s, 3 + i);
 	assert_int_equal(far_groups(&s), 61);
-	offices_join(&s, 90, 91, 2);
-	assert_int_equal(s.f.n->zones->count, 82); /* it took a free place */
-	expect(&s, 4, 125);
+	offices_join(&s, 90, 91, 4);
+	assert_int_equal(s.f.n->zones->count, 70); /* it took a free place */
+	expect(&s, 4, 61 * 4 + 5);
+	fix_end(&s.f);
+}
+
+static void small_zones_are_groups_only_among_few(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	setup(&s, 3, 0, 0, 0);
+	offices_join(&s, 0, KITH_ZONE_SMALL_GROUPS - 1, 2);
+	assert_int_equal(far_groups(&s), KITH_ZONE_SMALL_GROUPS - 1);
+	offices_join(&s, KITH_ZONE_SMALL_GROUPS - 1, KITH_ZONE_SMALL_GROUPS, 2);
+	assert_int_equal(far_groups(&s), 1);
 	fix_end(&s.f);
 }
 
@@ -356,6 +369,7 @@ static void a_silent_zone_is_confirmed(void **state)
 
 	(void)state;
 	setup(&s, 8, 40, 0, 0);
+	kith_rtt_sample_path(s.f.n, person_peer(&s.f, &s.people[8]), KITH_MS); /* as after a join */
 	kith_timer_set(s.f.n, &s.f.n->period->timer, s.f.now);
 	s.f.n->period->turn = 7; /* the far list's turn comes after this one */
 	while (s.f.now < FIX_START + 6 * KITH_SECOND) {
@@ -397,19 +411,19 @@ static void others_are_asked_not_it(void **state)
 	}
 }
 
-/* Somebody's word alone takes nobody out. */
-static void who_is_suspected_by_others_alone_is_asked_too(void **state)
+/* The rounds of reported members would end the search before it has found the rest. */
+static void the_search_passes_over_reported_members(void **state)
 {
 	struct scene s;
-	uint32_t i;
 
 	(void)state;
-	setup(&s, 8, 4, 0, 0);
-	for (i = 9; i < 12; i++)
+	setup(&s, 8, 12, 0, 0);
+	for (uint32_t i = 9; i < 18; i++)
 		assert_non_null(kith_evidence_open(s.f.n, person_peer(&s.f, &s.people[i])));
 	kith_search_zone(s.f.n, person_peer(&s.f, &s.people[8]));
-	fix_run(&s.f, 0);
-	assert_int_equal(s.f.n->stats.rounds_zone, KITH_ZONE_CONFIRMS);
+	for (uint32_t i = 9; i < 20; i++)
+		assert_int_equal(kith_queue_covers(s.f.n, person_peer(&s.f, &s.people[i]), KITH_ROUND_PERIOD),
+				 i >= 18);
 	fix_end(&s.f);
 }
 
@@ -514,6 +528,7 @@ int main(void)
 		cmocka_unit_test(zones_of_two_are_groups),
 		cmocka_unit_test(who_fails_or_moves_counts_elsewhere),
 		cmocka_unit_test(among_many_zones_the_largest_are_groups),
+		cmocka_unit_test(small_zones_are_groups_only_among_few),
 		cmocka_unit_test(a_group_keeps_its_number),
 		cmocka_unit_test(the_successor_is_near),
 		cmocka_unit_test(observers_are_of_the_zone_but_one),
@@ -524,7 +539,7 @@ int main(void)
 		cmocka_unit_test(in_a_small_group_every_second_probe_crosses),
 		cmocka_unit_test(a_silent_zone_is_confirmed),
 		cmocka_unit_test(others_are_asked_not_it),
-		cmocka_unit_test(who_is_suspected_by_others_alone_is_asked_too),
+		cmocka_unit_test(the_search_passes_over_reported_members),
 		cmocka_unit_test(a_silent_near_one_is_not),
 		cmocka_unit_test(each_zone_has_its_round_trips),
 		cmocka_unit_test(what_crosses_is_counted),
