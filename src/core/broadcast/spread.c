@@ -154,7 +154,7 @@ void kith_spread_event_in(struct kith_node *n, struct kith_peer *from, const str
 static void pick_members(struct kith_node *n)
 {
 	struct kith_broadcasts *b = n->broadcasts;
-	struct kith_peer *to[KITH_PUSH_FANOUT] = {kith_ring_successor(n)};
+	struct kith_peer *to[KITH_PUSH_FANOUT] = {kith_ring_near_successor(n)};
 
 	b->push_count = to[0] != NULL;
 	b->push_count += kith_zone_pick(n, to + b->push_count, KITH_PUSH_FANOUT - 1, to[0]);

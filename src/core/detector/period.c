@@ -68,7 +68,7 @@ static void fill_list(struct kith_node *n, struct kith_period_list *l, enum kith
 		return;
 	l->slots = slots;
 	for (i = 0; i < n->peers->count; i++)
-		if (kith_zone_is_there(n, kith_ring_at(n, i), where))
+		if (kith_zone_is_in_circle(n, kith_ring_at(n, i)) == (where == KITH_NEAR))
 			l->slots[l->count++] = kith_ring_at(n, i)->slot;
 	kith_rng_shuffle(&n->rng, l->slots, l->count);
 }
@@ -84,7 +84,7 @@ static struct kith_peer *next_of_list(struct kith_node *n, enum kith_where where
 			struct kith_peer *p = kith_peer_at(n, l->slots[l->at++]);
 
 			if (p != NULL && !p->is_self && kith_peer_is_up(p) &&
-			    kith_zone_is_there(n, p, where))
+			    kith_zone_is_in_circle(n, p) == (where == KITH_NEAR))
 				return p;
 		}
 		if (fills == 2)
@@ -182,22 +182,21 @@ static void check_port(struct kith_node *n)
 }
 
 /* Far ones have every eighth turn, near ones the others, of which every second is the ring successor's:
- * that bounds how long a member waits for somebody to ask (SWIM's list alone has a long tail). A small
- * group has too few turns to notice a dark zone soon, so it gives the far ones every second turn. */
+ * that bounds how long a member waits for somebody to ask (SWIM's list alone has a long tail). */
 static struct kith_peer *next_target(struct kith_node *n)
 {
 	const uint32_t turn = n->period->turn;
-	const uint32_t far_turns = n->zones->near < KITH_ZONE_WATCHFUL ? 2 : KITH_ZONE_PROBE_FAR;
-	const enum kith_where where = n->zones->far > 0 && turn % far_turns == 1 ? KITH_FAR : KITH_NEAR;
+	const enum kith_where where =
+		n->zones->has_circles && turn % KITH_ZONE_PROBE_FAR == 1 ? KITH_FAR : KITH_NEAR;
 	struct kith_peer *p = NULL;
 
-	if (kith_schedule_applies(n) && n->zones->far == 0)
+	if (kith_schedule_applies(n) && !n->zones->has_circles)
 		p = kith_schedule_target(n, n->period->slot);
 	else if (turn % 2 == 0 && KITH_USES(n, RING_PROBE))
 		p = kith_ring_successor(n);
 	if (p == NULL || kith_queue_covers(n, p, KITH_ROUND_PERIOD))
 		p = next_of_list(n, where);
-	if (p == NULL && n->zones->far > 0) /* nobody of those is up: rather others than none */
+	if (p == NULL && n->zones->has_circles) /* nobody of those is up: rather others than none */
 		p = next_of_list(n, where == KITH_FAR ? KITH_NEAR : KITH_FAR);
 	return p != NULL && kith_rounds_of(n, p, KITH_ROUND_PERIOD) == NULL ? p : NULL;
 }

@@ -22,7 +22,7 @@ static uint32_t ring_index(const struct kith_node *n, uint32_t slot)
 {
 	const uint32_t count = n->peers->count;
 	const uint32_t own = kith_ring_seek(n, &n->own->peer->record->mid);
-	const bool is_successor = slot % 2 == 0 || n->zones->far > 0;
+	const bool is_successor = slot % 2 == 0 || n->zones->has_circles;
 	const uint32_t skipped = is_successor ? 0 : (uint32_t)(slot / 2 * STRIDE % (count - 1));
 
 	return (own + 1 + skipped) % count;

@@ -213,12 +213,8 @@ static bool is_unsuspected(const struct kith_peer *p)
 	return p->status == KITH_STATUS_ALIVE && (c == NULL || c->own_rounds == 0);
 }
 
-struct kith_peer *kith_ring_successor(const struct kith_node *n)
-{
-	return kith_ring_successor_of(n, n->own->peer);
-}
-
-struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct kith_peer *from)
+static struct kith_peer *successor(const struct kith_node *n, const struct kith_peer *from,
+				   bool (*is_preferred)(const struct kith_node *, const struct kith_peer *))
 {
 	const uint32_t count = n->peers->count;
 	uint32_t at = kith_ring_seek(n, &from->record->mid), i;
@@ -231,12 +227,27 @@ struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct
 			break;
 		if (!is_unsuspected(p))
 			continue;
-		if (kith_zone_is_near(n, p))
+		if (is_preferred(n, p))
 			return p;
 		if (far == NULL)
 			far = p;
 	}
 	return far;
+}
+
+struct kith_peer *kith_ring_successor(const struct kith_node *n)
+{
+	return kith_ring_successor_of(n, n->own->peer);
+}
+
+struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct kith_peer *from)
+{
+	return successor(n, from, kith_zone_is_in_circle);
+}
+
+struct kith_peer *kith_ring_near_successor(const struct kith_node *n)
+{
+	return successor(n, n->own->peer, kith_zone_is_near);
 }
 
 static bool is_in(struct kith_peer *const *out, uint32_t got, const struct kith_peer *p)

@@ -67,12 +67,14 @@ uint8_t kith_ring_nibble(const struct kith_node *n, uint32_t ring_index, uint32_
 bool kith_ring_is_same(const struct kith_node *n, uint32_t ring_index, const struct kith_mid *mid,
 		       uint64_t leaf);
 
-/* The next near one after ourselves that is alive, and that we do not suspect: who is suspected is asked
- * again anyway, and whoever comes after it would have nobody to ask for it meanwhile. Where none is
- * near, the next one. NULL: there is none. */
+/* The next one of our circle that is alive, and that we do not suspect: who is suspected is asked
+ * again anyway, and whoever comes after it would have nobody to ask for it meanwhile. Where the circle
+ * has none, the next one. NULL: there is none. */
 struct kith_peer *kith_ring_successor(const struct kith_node *n);
 /* The same, among the members between p and the local node. */
 struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct kith_peer *p);
+/* Like kith_ring_successor(), in the local group. */
+struct kith_peer *kith_ring_near_successor(const struct kith_node *n);
 /* Adds distinct random peers that are up, not self, not `except`, and there, to the `got` in out, up to
  * `count` in all. Returns how many there are. */
 uint32_t kith_ring_pick(struct kith_node *n, struct kith_peer **out, uint32_t got, uint32_t count,

@@ -69,23 +69,33 @@ static uint32_t least_of_group(const struct kith_zones *zs)
 	}
 }
 
+/* Returns the group that the zones with fewer members than `least` belong to. */
+static uint8_t group_of_rest(const struct kith_zones *zs, uint32_t least)
+{
+	const struct kith_zone *largest = NULL;
+	uint32_t rest = 0;
+
+	for (const struct kith_zone *z = zs->list; z < zs->list + zs->count; z++)
+		if (z->present < least)
+			rest += z->present;
+		else if (largest == NULL || is_larger(z, largest))
+			largest = z;
+	return largest != NULL && rest < KITH_ZONE_WATCHFUL ? largest->group : KITH_ZONE_GROUPS;
+}
+
 /* Each member concludes the same groups from the same members. A group keeps its number, because
  * core/transport/crossing.h stores its state under it. */
 void kith_zone_regroup(struct kith_node *n)
 {
 	struct kith_zones *zs = n->zones;
-	struct kith_zone *const end = zs->list + zs->count, *z, *largest = NULL;
+	struct kith_zone *const end = zs->list + zs->count, *const own = &zs->list[zs->own], *z;
+	uint8_t other_group, other_circle;
 	uint64_t taken = 0;
-	uint32_t small = 0;
 
 	zs->least = least_of_group(zs);
 	for (z = zs->list; z < end; z++) {
 		z->is_group = z->is_group && z->present >= zs->least;
 		taken |= z->is_group ? UINT64_C(1) << z->group : 0;
-		if (z->present < zs->least)
-			small += z->present;
-		else if (largest == NULL || is_larger(z, largest))
-			largest = z;
 	}
 	for (z = zs->list; z < end; z++)
 		if (z->present >= zs->least && !z->is_group) {
@@ -93,14 +103,18 @@ void kith_zone_regroup(struct kith_node *n)
 			z->group = (uint8_t)__builtin_ctzll(~taken);
 			taken |= UINT64_C(1) << z->group;
 		}
-	for (z = zs->list; z < end; z++)
-		if (!z->is_group)
-			z->group = largest != NULL && small < KITH_ZONE_WATCHFUL ? largest->group
-										 : KITH_ZONE_GROUPS;
+	other_group = group_of_rest(zs, zs->least);
+	other_circle = zs->least < KITH_ZONE_WATCHFUL ? group_of_rest(zs, KITH_ZONE_WATCHFUL) : other_group;
+	for (z = zs->list; z < end; z++) {
+		z->group = z->is_group ? z->group : other_group;
+		z->circle = z->is_group && z->present >= KITH_ZONE_WATCHFUL ? z->group : other_circle;
+	}
 	zs->near = zs->far = 0;
-	for (z = zs->list; z < end; z++)
-		*(!zs->has_own || z->group == zs->list[zs->own].group ? &zs->near : &zs->far) +=
-			z->present;
+	zs->has_circles = false;
+	for (z = zs->list; z < end; z++) {
+		*(!zs->has_own || z->group == own->group ? &zs->near : &zs->far) += z->present;
+		zs->has_circles |= zs->has_own && z->present > 0 && z->circle != own->circle;
+	}
 }
 
 void kith_zone_enter(struct kith_node *n, struct kith_peer *p)
@@ -140,6 +154,13 @@ bool kith_zone_is_near(const struct kith_node *n, const struct kith_peer *p)
 	const struct kith_zones *zs = n->zones;
 
 	return zs->far == 0 || zs->list[p->zone].group == zs->list[zs->own].group;
+}
+
+bool kith_zone_is_in_circle(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_zones *zs = n->zones;
+
+	return !zs->has_circles || zs->list[p->zone].circle == zs->list[zs->own].circle;
 }
 
 bool kith_zone_is_there(const struct kith_node *n, const struct kith_peer *p, enum kith_where where)

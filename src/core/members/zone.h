@@ -8,9 +8,12 @@
  *	-> kith_zone_is_near(), kith_zone_is_same() -> core/members/ring, core/detector/probe,
  *	core/detector/helper choose by it
  *
- * A group is a zone with enough members that are present, two unless there are many zones, or all smaller
- * zones together; where even those are too few, they count to the largest zone. Whoever is alone at its
- * site is thus watched as closely as anybody else. In a cluster of one zone everybody is near.
+ * A group gets one copy of all news. It is a zone with enough members that are present, two unless there are
+ * many zones, or all smaller zones together; where even those are too few, they count to the largest zone.
+ * In a cluster of one zone everybody is near.
+ *
+ * A circle is the members that probe each other often. It forms like a group, but from four members on, so
+ * that a host at a small site is watched as closely as any other.
  */
 #ifndef KITH_CORE_ZONE_H
 #define KITH_CORE_ZONE_H
@@ -37,6 +40,7 @@ struct kith_zone {
 	bool is_introduced; /* a crossing has taken the local session there */
 	bool is_group;    /* by itself */
 	uint8_t group;    /* KITH_ZONE_GROUPS: that of the small zones */
+	uint8_t circle;   /* the number of a group, likewise */
 };
 
 struct kith_zones {
@@ -48,6 +52,7 @@ struct kith_zones {
 	kith_us next_relay_at; /* one in a period at most */
 	uint32_t clients[KITH_ZONE_CLIENTS], client_count; /* slots of the far ends of the last ones */
 	uint16_t own;       /* our own zone's place */
+	bool has_circles;   /* several */
 	bool has_own;       /* we are in the table */
 };
 
@@ -69,6 +74,8 @@ void kith_zone_regroup(struct kith_node *n);
 bool kith_zone_is_same(const struct kith_node *n, const struct kith_peer *p, const struct kith_peer *q);
 /* Whether p belongs to this node's group. */
 bool kith_zone_is_near(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether p belongs to this node's circle. */
+bool kith_zone_is_in_circle(const struct kith_node *n, const struct kith_peer *p);
 /* Whether p is to be found there. */
 bool kith_zone_is_there(const struct kith_node *n, const struct kith_peer *p, enum kith_where where);
 /* Counts bytes to or from p if they cross zones: those have other names, whatever the groups. */

@@ -197,11 +197,11 @@ enum {
 	KITH_ZONE_GROUPS = 64,
 	KITH_ZONE_SMALL_GROUPS = 10,
 	KITH_ZONE_LEAST = 2,
-	/* Fewer members lack observers among themselves, and can all be silent by chance. */
+	/* The members of a circle: fewer would lack observers, and can all be silent by chance. */
 	KITH_ZONE_WATCHFUL = 4,
 	/* Observers in a member's zone; the others see what a zone can not: a cut around it. */
 	KITH_OBSERVERS_NEAR = 3,
-	/* Every eighth probe crosses zones, except in a small group. */
+	/* Every eighth probe leaves the circle. */
 	KITH_ZONE_PROBE_FAR = 8,
 	/* Members of a zone that announce the news of each origin there to the far groups; and the groups
 	 * to which a third zone announces it, on average at most. */

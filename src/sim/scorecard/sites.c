@@ -202,6 +202,7 @@ static const struct layout layouts[SITES_CELLS] = {
 	{"sites/dark", power_off, 20, 2, 20, 0, 0, true},
 	{"sites/small-dark", power_off, 3, 2, 3, 0, 0, false},
 	{"sites/office-dark", power_off, 12, 8, 2, 125000, 20 * KITH_MS, false},
+	{"sites/branch-dark", power_off, 5, 1, 2, 0, 0, false},
 	{"sites/cold-start", cold_start, 30, 1, 30, 0, 830 * KITH_MS, false},
 	{"sites/loss-80", lose_most, 12, 1, 12, 125000, KITH_MS, false},
 };

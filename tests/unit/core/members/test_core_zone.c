@@ -329,35 +329,38 @@ static uint32_t answers_of(struct scene *s, const char *zone)
 	return 0;
 }
 
-static void expect_far_share(uint32_t own, uint32_t one_in)
+/* Every eighth probe crosses; the others are the near list's and the successor's. */
+static void every_eighth_probe_crosses(void **state)
 {
 	enum { PERIODS = 160 };
 	uint32_t near = 0, far = 0;
 	struct scene s;
 
-	setup(&s, own, 16, 0, 0);
+	(void)state;
+	setup(&s, 8, 16, 0, 0);
 	while (s.f.now < FIX_START + PERIODS * KITH_SECOND) {
 		fix_run(&s.f, 20 * KITH_MS);
 		near += answers_of(&s, "");
 		far += answers_of(&s, "a");
 	}
 	assert_int_equal(s.f.n->stats.rounds_failed, 0);
-	assert_in_range(far, PERIODS / one_in - 1, PERIODS / one_in + 1);
-	assert_in_range(near, PERIODS - PERIODS / one_in - 2, PERIODS - PERIODS / one_in + 2);
+	assert_in_range(far, PERIODS / 8 - 1, PERIODS / 8 + 1);
+	assert_in_range(near, PERIODS - PERIODS / 8 - 2, PERIODS - PERIODS / 8 + 2);
 	fix_end(&s.f);
 }
 
-/* Every eighth probe crosses; the others are the near list's and the successor's. */
-static void every_eighth_probe_crosses(void **state)
+/* Three hosts get their own copy of all news, but 16 others probe them as often as each other. */
+static void a_small_group_probes_with_the_largest_zone(void **state)
 {
-	(void)state;
-	expect_far_share(8, 8);
-}
+	struct scene s;
 
-static void in_a_small_group_every_second_probe_crosses(void **state)
-{
 	(void)state;
-	expect_far_share(2, 2);
+	setup(&s, 2, 16, 4, 0);
+	expect(&s, 3, 20);
+	assert_true(kith_zone_is_in_circle(s.f.n, person_peer(&s.f, &s.people[2])));
+	assert_false(kith_zone_is_in_circle(s.f.n, person_peer(&s.f, &s.people[18])));
+	assert_true(kith_zone_is_near(s.f.n, kith_ring_near_successor(s.f.n)));
+	fix_end(&s.f);
 }
 
 /* One of the far zone is silent: two more are asked at once, and if they are silent others, no more than
@@ -536,7 +539,7 @@ int main(void)
 		cmocka_unit_test(a_pick_stays_in_its_group_and_reaches_every_member),
 		cmocka_unit_test(a_node_backs_up_three_near_members),
 		cmocka_unit_test(every_eighth_probe_crosses),
-		cmocka_unit_test(in_a_small_group_every_second_probe_crosses),
+		cmocka_unit_test(a_small_group_probes_with_the_largest_zone),
 		cmocka_unit_test(a_silent_zone_is_confirmed),
 		cmocka_unit_test(others_are_asked_not_it),
 		cmocka_unit_test(the_search_passes_over_reported_members),
