@@ -34,6 +34,7 @@ check "a snapshot loads although an entry has lost its owner" found_by 8429708
 check "a first probe into another zone allows for a slow link within it" found_by 9130554
 check "a host joins soon after its seed has given it the key" \
 	"$sim" swarm --clear --one-link --no-readiness --seed 9230824
+check "a step of a rotation that only a revoked host had is repeated" "$sim" swarm --clear --seed 720198
 check "a site that lost power fetches its missed events without waiting for digests" \
 	"$sim" run --clear --seed 102 "$top_srcdir/tests/scenario/thin_link.scn"
 check "a starved host finds a killed daemon behind its killed successor" \

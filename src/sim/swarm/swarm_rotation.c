@@ -57,11 +57,21 @@ void swarm_rotate(struct swarm *s, struct kith_rng *r)
 	advance(s, kith_rng_below(r, s->plan->hosts), steps);
 }
 
+/* The last step may have reached only a revoked host, which can still hand it to a member that has
+ * not learnt of the revocation. That member would refuse the step before, so the operator repeats
+ * the last. */
 void swarm_rotation_stop(struct swarm *s)
 {
 	struct cluster *c = s->cluster;
 	const uint32_t i = find_entry(s, 0);
+	uint32_t latest = i;
 
-	if (i != CLUSTER_ANY && cluster_announcement(c, i).number != 0 && repeat_revocations(c, i))
+	if (i == CLUSTER_ANY || cluster_announcement(c, i).number == 0 || !repeat_revocations(c, i))
+		return;
+	for (uint32_t k = 0; k < c->count; k++)
+		if (cluster_is_running(c, k) &&
+		    cluster_announcement(c, k).number > cluster_announcement(c, latest).number)
+			latest = k;
+	if (cluster_announce(c, i, cluster_announcement(c, latest), CLUSTER_ROOT) != 0)
 		(void)cluster_announce(c, i, cluster_announcement(c, i), CLUSTER_ROOT);
 }
