@@ -8,9 +8,9 @@
  *	-> kith_zone_is_near(), kith_zone_is_same() -> core/members/ring, core/detector/probe,
  *	core/detector/helper choose by it
  *
- * A group gets one copy of all news. It is a zone with enough members that are present, two unless there are
- * many zones, or all smaller zones together; where even those are too few, they count to the largest zone.
- * In a cluster of one zone everybody is near.
+ * A group gets one copy of all news. It is a zone with enough members that are present, two unless there
+ * are many zones, or all smaller zones together; where even those are too few, they count to the largest
+ * zone. In a cluster of one zone everybody is near.
  *
  * A circle is the members that probe each other often. It forms like a group, but from four members on, so
  * that a host at a small site is watched as closely as any other.

@@ -425,8 +425,8 @@ static void the_search_passes_over_reported_members(void **state)
 		assert_non_null(kith_evidence_open(s.f.n, person_peer(&s.f, &s.people[i])));
 	kith_search_zone(s.f.n, person_peer(&s.f, &s.people[8]));
 	for (uint32_t i = 9; i < 20; i++)
-		assert_int_equal(kith_queue_covers(s.f.n, person_peer(&s.f, &s.people[i]), KITH_ROUND_PERIOD),
-				 i >= 18);
+		assert_int_equal(i >= 18, kith_queue_covers(s.f.n, person_peer(&s.f, &s.people[i]),
+							    KITH_ROUND_PERIOD));
 	fix_end(&s.f);
 }
 
