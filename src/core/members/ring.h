@@ -67,9 +67,9 @@ uint8_t kith_ring_nibble(const struct kith_node *n, uint32_t ring_index, uint32_
 bool kith_ring_is_same(const struct kith_node *n, uint32_t ring_index, const struct kith_mid *mid,
 		       uint64_t leaf);
 
-/* The next one of our circle that is alive, and that we do not suspect: who is suspected is asked
- * again anyway, and whoever comes after it would have nobody to ask for it meanwhile. Where the circle
- * has none, the next one. NULL: there is none. */
+/* Returns the next member of the local circle that is alive and has missed no local round. A suspect is
+ * probed again anyway, and the member after it would meanwhile have no prober. If the circle has no such
+ * member, returns the next one outside it, or NULL. */
 struct kith_peer *kith_ring_successor(const struct kith_node *n);
 /* The same, among the members between p and the local node. */
 struct kith_peer *kith_ring_successor_of(const struct kith_node *n, const struct kith_peer *p);
