@@ -108,7 +108,7 @@ SKIP = {
     "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
         "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
     ".*(docker|podman) ": "needs a container engine",
-    "sh contrib/check|make check": "runs this test",
+    r"(\w+=\S+ )*sh contrib/check|make check": "runs this test",
     "sh contrib/compare-consul": "needs Consul and about half an hour",
     "sh contrib/compare-rates": "needs Consul, dnsperf, wrk and about 3 minutes",
     "sh contrib/compare-serf": "needs Serf and about 24 minutes",
