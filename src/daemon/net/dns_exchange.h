@@ -34,7 +34,8 @@ struct kith_dns_request {
 struct kith_dns_exchange *kith_dns_exchange_start(struct ev_loop *loop,
 						  const struct kith_dns_request *request);
 /* Sets the number of queries that depend on the exchange. Each further query pays for one early
- * repeat, since it would have had a packet of its own without merging. */
+ * repeat, since it would have had a packet of its own without merging. However many clients ask,
+ * a slow server gets at most ten copies in ten seconds. */
 void kith_dns_exchange_share(struct kith_dns_exchange *e, size_t queries);
 /* Also cancels an exchange. on_done may call it. */
 void kith_dns_exchange_free(struct kith_dns_exchange **exchange);

@@ -3,7 +3,12 @@
  * daemon/net/dns_race.h: gets the answer to one query from the servers of dns.forward.
  *
  * The next server is asked when the previous one fails or is slow. Its answer is held for a while,
- * because only an earlier server may know a private name. Forwarding in kith-dns(7) has the times.
+ * because only an earlier server may know a private name. The waits depend on that server's health:
+ *
+ *	earlier server   next query   records   negative answer
+ *	healthy          0.8 s        1.6 s     4.8 s
+ *	cut off          0.2 s        0.2 s     1.6 s
+ *	silent           0            0         0.2 s
  */
 #ifndef KITH_DAEMON_DNS_RACE_H
 #define KITH_DAEMON_DNS_RACE_H

@@ -7,7 +7,8 @@
  * there are enough of them.
  *
  * The instances are selected once for each change of the service, and kept in a memo. An answer then draws
- * them one by one, so it pays only for those that it has room for.
+ * them one by one, so it pays only for those that it has room for. An address answer still searches all
+ * instances if few have the queried family, or if they have only host names.
  */
 #ifndef KITH_QUERY_DNS_PICK_H
 #define KITH_QUERY_DNS_PICK_H
