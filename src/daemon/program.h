@@ -7,6 +7,8 @@
  * - The client's socket, through sock_diag(7), within kithd's network namespace. It also shows
  *   that a running program has freed its client or called exec.
  * - The inode of the client's pidfd, since Linux 6.9, within and below kithd's pid namespace.
+ *   It also serves without the kernel module unix_diag. If such a program frees its client while
+ *   kithd is down, the service stays until the process ends.
  */
 #ifndef KITH_DAEMON_PROGRAM_H
 #define KITH_DAEMON_PROGRAM_H

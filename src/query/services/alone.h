@@ -11,6 +11,12 @@
  * A firewall can close this host's port while an embedded member still answers on another. So the
  * members on this host's port form a group of their own, for which only their answers count.
  *
+ * Known limits:
+ * - Such an embedded member carries refutations, so hosts return for moments and answers shrink.
+ * - A follower closes the breaker of an instance that returns, so an ejection can end early.
+ * - A restart also brings back the instances that were silent when contact ended, or failed in its
+ *   last two seconds. It loses the round trips, so a filter on rtt matches no stale instance.
+ *
  * This runs whatever the setting is, so that an operator can turn it on during an outage.
  */
 #ifndef KITH_QUERY_ALONE_H

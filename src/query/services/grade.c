@@ -226,6 +226,7 @@ static struct census find_floor(struct kith_selection *s)
 		doubts[doubtful++] = o;
 		only_quarantined += doubt < EJECTED;
 	}
+	/* If no matching instance is preferred, quarantine removes none. */
 	omitted = doubtful == eligible ? doubtful - only_quarantined : doubtful;
 	omitted = kith_floor_limit(omitted, eligible);
 	if (omitted > 0) {
