@@ -30,6 +30,7 @@ struct seeds {
 	bool has_refusal; /* one has hung up, or is not trusted */
 };
 
+/* A cold start does not wait for such a seed. */
 static bool is_stopped_member(const struct kith_node *n, const struct kith_addr *addr)
 {
 	for (uint32_t i = 0; i < n->peers->count; i++) {
@@ -88,6 +89,7 @@ static kith_us cold_start_at(const struct kith_node *n)
 		(has_input(n, KITH_READY_LIKELY_FIRST) && (seeds.has_self || !seeds.has_refusal));
 	const bool is_founding = is_first && !r->had_peers;
 
+	/* The cluster may be running without this host, so only a sync can end the wait. */
 	if (!has_synced && (has_input(n, KITH_READY_EXPELLED) || (!is_first && seeds.has_other)))
 		return KITH_NEVER;
 	if (kith_partner_is_learning(n))
@@ -170,6 +172,7 @@ static const char *find_obstacle(struct kith_node *n)
 		r->members_before_step = 0;
 	if (members_in_good_standing(n) < r->members_before_step)
 		return wrong_clock;
+	/* No member can drop a host that never had a peer. */
 	if (drop_s - KITH_READY_DROP_LEAD_S < kith_wall_unix_s(n) &&
 	    n->probes->answered != KITH_NEVER)
 		return expired;

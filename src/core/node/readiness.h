@@ -43,7 +43,8 @@ struct kith_readiness {
 	struct kith_timer timer;
 };
 
-/* The wall clock was set forward by this much. Call it after core/local/clocks.h has the step. */
+/* The wall clock was set forward by this much. Call it after core/local/clocks.h has the step.
+ * Over 49 hours ahead, the members' records look expired: readiness ends with the first loss. */
 void kith_readiness_on_step(struct kith_node *n, int64_t step_s);
 /* Returns kith_view.informed. */
 bool kith_readiness_is_informed(const struct kith_node *n);

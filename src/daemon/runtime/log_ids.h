@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * daemon/runtime/log_ids.h: every line that kithd can log. The ids are an interface: they stay, and
- * kithd(8) lists each with its meaning.
+ * kithd(8) lists each.
  */
 #ifndef KITH_DAEMON_LOG_IDS_H
 #define KITH_DAEMON_LOG_IDS_H
