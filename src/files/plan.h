@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * files/plan.h: decides what an offered ticket or identity file does to a host. It does no I/O and
- * no cryptography. OUTDATED FILES in kith-delegation(7) states the rules.
+ * no cryptography. OUTDATED FILES in kith-delegation(7) states the main rules. In addition:
+ * - A host that a pool renews keeps its certificate beside a ticket of that pool.
+ * - A damaged or expired file replaces nothing, even if it is forced.
+ * - Only `kith join` moves a member that is no copy to another cluster.
  */
 #ifndef KITH_FILES_PLAN_H
 #define KITH_FILES_PLAN_H
