@@ -216,8 +216,13 @@ follow kith-operations.7 BACKUPS
 
 install_on web-5
 install_on web-6
-follow kith-operations.7 PROVISIONING
-follow kith-operations.7 PROVISIONING
+pool=$(examples kith-admission.7 POOLS | sed 's/\<app\>/web/g; s/root@web-1/web-2 sudo/; s/root@db-1/web-3 sudo/')
+for _ in 1 2; do
+	follow kith-operations.7 PROVISIONING
+	eval "$pool"
+	example admin 'scp ticket.join ops@web-6:'
+	example web-6 'kith join --ticket ~ops/ticket.join && systemctl start kithd'
+done
 check "both hosts are members" on web-2 'kith wait "member web-5 alive"; kith wait "member web-6 alive"'
 for host in web-2 web-3; do
 	check "the pool of $host runs" on "$host" 'ls /var/lib/kith-renew/*.pool; systemctl start kith-renew'

@@ -182,10 +182,19 @@ class Prometheus(Client):
         if version and tuple(map(int, version.groups())) < (2, 28):  # conda-forge's build states none
             raise Unavailable(f"prometheus 2.28 is missing: this is {version[0]}")
 
+    @staticmethod
+    def jobs():
+        """Returns the manual's three jobs, changed to ask the local kithd every second."""
+        displays = [re.sub(r"192\.0\.2\.\d+", "127.0.0.1", recipes("kith-operations.7", "MONITORING")[1]),
+                    recipe("kith-metrics.7", "PROMETHEUS"),
+                    recipe("kith-dns.7", "Prometheus").replace("job_name: web", "job_name: web-dns")]
+        jobs = "".join(display.split("scrape_configs:\n")[1] for display in displays)
+        return re.sub(r"( +)(- (?:url|names): .*\n)(?: +refresh_interval: .*\n)?",
+                      r"\1\2\1  refresh_interval: 1s\n", jobs)
+
     def start(self):
-        jobs = re.sub("refresh_interval: .*", "refresh_interval: 1s", recipe("kith-metrics.7", "PROMETHEUS"))
         self.write("resolv.conf", "nameserver 127.0.0.1\n")
-        conf = self.write("conf", "global: {scrape_interval: 1s}\n" + jobs)
+        conf = self.write("conf", "global: {scrape_interval: 1s}\nscrape_configs:\n" + self.jobs())
         self.run("unshare", "--mount", "sh", "-c", 'mount --bind "$1" /etc/resolv.conf && shift && exec "$@"', "-",
                  self.path("resolv.conf"), "prometheus", "--config.file=" + conf,
                  "--storage.tsdb.path=" + self.path("data"), "--web.listen-address=127.0.0.1:9090")
