@@ -43,3 +43,22 @@ dist_man_MANS += \
 	%D%/links/kith-authority.7 \
 	%D%/links/kith-incidents.7 \
 	%D%/links/kith-key.1
+
+# Each C function gets such a link at installation, so that "man kith_client_pick" works. A function belongs
+# to the page with its prototype, where the name follows the type (Ft). This prints lines of "FUNCTION PAGE".
+# "man -k" lists every link, so keep the words that operators search for out of those pages' NAME lines.
+list_functions = (cd $(srcdir)/%D% && $(AWK) '{ \
+	for (i = 1; i < NF; i++) \
+		if ($$i ~ /^\.?Ft$$/) has_type = 1; \
+		else if (has_type && $$i ~ /^\.?F[no]$$/) { print $$(i + 1), FILENAME; has_type = 0 } \
+	}' *.3)
+
+install-data-hook:
+	$(list_functions) | while read -r name page; do \
+		link="$(DESTDIR)$(man3dir)/$$name.3"; \
+		page=`echo "$${page%.3}" | sed '$(transform)'`.3; \
+		rm -f "$$link" && echo ".so man3/$$page" >"$$link" && chmod 644 "$$link" || exit 1; \
+	done
+
+uninstall-hook:
+	$(list_functions) | while read -r name page; do rm -f "$(DESTDIR)$(man3dir)/$$name.3" || exit 1; done

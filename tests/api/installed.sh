@@ -2,13 +2,15 @@
 # SPDX-License-Identifier: ISC
 #
 # What an embedder gets: make install into an empty root, then a program in C and one in C++ that
-# know nothing but the installed headers, pkg-config and the shared library.
+# know nothing but the installed headers, pkg-config and the shared library. Each function has a page,
+# and make uninstall empties the root again.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
 : "${top_builddir:?}" "${CC:=cc}" "${CXX=}"
 
 tmp=$(mktemp -d) || exit 99
 trap 'rm -rf "$tmp"' EXIT
+. "$top_srcdir/tests/lint/names.sh"
 
 if [ -n "$SANITIZER" ]; then
 	skip "the library installs" "by design: a sanitized library is not for embedding"
@@ -90,5 +92,23 @@ if command -v cmake >/dev/null; then
 else
 	skip "CMake finds and links both libraries" "cmake is missing"
 fi
+
+man3=$(find "$tmp/root" -name man3)
+links_match_headers() {
+	public_functions "$top_srcdir/include" >"$tmp/functions"
+	find "$man3" -name 'kith_*.3' | sed 's|.*/||; s|\.3$||' | sort | diff "$tmp/functions" -
+}
+leads_to() { # FUNCTION PAGE
+	[ -f "$man3/$2" ] && echo ".so man3/$2" | diff - "$man3/$1.3"
+}
+check "each public function has a manual page, and no other name has" links_match_headers
+check "kith_client_pick leads to kith-client(3)" leads_to kith_client_pick kith-client.3
+check "kith_node_view leads to libkith(3)" leads_to kith_node_view libkith.3
+check "a later page that only mentions a function does not get its link" leads_to kith_client_wait kith-client.3
+
+uninstall_root() {
+	make -C "$top_builddir" uninstall DESTDIR="$tmp/root" && ! find "$tmp/root" ! -type d | grep .
+}
+check "make uninstall leaves no file" uninstall_root
 
 done_testing
