@@ -2,6 +2,7 @@
 #include "cli/dispatch.h"
 
 #include "cli/host/ssh.h"
+#include "cli/rpc/define.h"
 #include "client/exchange.h"
 
 #include <errno.h>
@@ -202,7 +203,11 @@ static enum kith_exit run(struct kith_cli *c, int argc, char **argv)
 		got = check_subcommand(c, verb, &args);
 	if (got == KITH_EXIT_YES)
 		got = prepare_change(c, verb, &args);
-	return got == KITH_EXIT_YES ? run_verb(c, verb, &args) : got;
+	if (got == KITH_EXIT_YES)
+		got = run_verb(c, verb, &args);
+	if (got == KITH_EXIT_USAGE && !c->json) /* scripts get kithd's own document */
+		kith_define_name_flags(c, &args, verb->flags);
+	return got;
 }
 
 int kith_cli_run(int argc, char **argv, FILE *out, FILE *err)

@@ -153,3 +153,40 @@ const char *kith_define_id(const struct kith_args *a, const char *name)
 
 	return id != NULL ? id : name;
 }
+
+static const char *argument_of(const char *flag)
+{
+	for (const struct kith_field *f = kith_fields; f < kith_fields + KITH_FIELD_COUNT; f++) {
+		if (f->flag == NULL || f == &kith_fields[KITH_FIELD_PORT] || strcmp(f->flag, flag) != 0)
+			continue;
+		if (f->place != KITH_PLACE_KIND)
+			return f->arg;
+		return f->type == KITH_VALUE_DURATION ? "interval_ms" : "target";
+	}
+	return flag;
+}
+
+void kith_define_name_flags(struct kith_cli *c, const struct kith_args *a, const struct kith_flag *flags)
+{
+	char argument[32], problem[256], *message = c->failure.message;
+	unsigned count = 0;
+
+	if ((sscanf(message, "'%31[a-z_]' of a check %255[^\n]", argument, problem) != 2 &&
+	     sscanf(message, "'%31[a-z_]' %255[^\n]", argument, problem) != 2) ||
+	    strncmp(problem, "is not ", 7) == 0) /* such a message quotes a value */
+		return;
+	for (const struct kith_flag *f = flags; f != NULL && f->name != NULL; f++) {
+		unsigned at = 0;
+		const char *value = kith_args_next(a, f->name, &at);
+
+		if (!kith_args_has(a, f->name) || strcmp(argument_of(f->name), argument) != 0)
+			continue;
+		if (count++ == 0)
+			*message = '\0';
+		(void)kith_cli_append(c, "%s--%s ", count > 1 ? "or " : "", f->name);
+		if (value != NULL && kith_args_next(a, f->name, &at) == NULL)
+			(void)kith_cli_append(c, "'%.60s%s' ", value, strlen(value) > 60 ? "..." : "");
+	}
+	if (count > 0)
+		(void)kith_cli_append(c, "%s", problem);
+}

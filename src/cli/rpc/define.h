@@ -28,5 +28,8 @@ enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, 
 				 unsigned long port, struct kith_writer *w);
 /* What it is told apart by: --id, or the name. */
 const char *kith_define_id(const struct kith_args *a, const char *name);
+/* kithd's usage errors start with an argument of the call, such as 'target'. Replaces that argument in
+ * the recorded failure with each given flag that supplies it. */
+void kith_define_name_flags(struct kith_cli *c, const struct kith_args *a, const struct kith_flag *flags);
 
 #endif

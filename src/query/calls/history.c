@@ -44,8 +44,7 @@ static bool read_query(const struct kith_request *r, struct kith_history_query *
 		snprintf(why, size, "a limit of %" PRIu64 " is out of range: use 1 to %d", limit,
 			 LIMIT_MAX);
 	else if (q->from_unix_ms > q->to_unix_ms)
-		snprintf(why, size,
-			 "the period ends before it starts: 'since' must be the earlier time");
+		snprintf(why, size, "'since' must be earlier than the end of the period");
 	else
 		return true;
 	return false;
