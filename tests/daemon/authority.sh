@@ -150,7 +150,7 @@ old=$(id_of configured)
 ask a authority vouch new --vouches --name a --name c --authority "$root" 2>out
 ask a authority retire --heir new.authority --authority "$root" 2>out
 check "an heir has to have room for those whom it takes over" test $? -eq 6
-check "and it is said for whom" grep -q 'the successor may not take over the delegation to [0-9a-f]*$' out
+check "and it is said for whom" grep -q 'the heir may not take over the delegation to [0-9a-f]*$' out
 ask a authority vouch new --reset-scope --vouches --authority "$root" 2>out
 cp new.authority open.authority
 echo 'correct horse' >word

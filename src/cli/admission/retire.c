@@ -116,7 +116,7 @@ static enum kith_exit check_rights(struct retirement *t)
 		return KITH_EXIT_YES;
 	return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "not_vouched",
 			     "first run: kith authority vouch NAME --vouches",
-			     "authority %s has not delegated to its successor", t->target_text);
+			     "authority %s has not delegated to its heir", t->target_text);
 }
 
 /* --- what the heir signs again --------------------------------------------------------------- */
@@ -236,8 +236,7 @@ static enum kith_exit check_delegations(struct retirement *t)
 			 "NAME --reset-scope --vouches --external --authority FILE",
 			 flag);
 		return kith_cli_fail(t->c, KITH_EXIT_REFUSED, "outside_scope", hint,
-				     "the successor may not take over the delegation to %s",
-				     id_text);
+				     "the heir may not take over the delegation to %s", id_text);
 	}
 	return KITH_EXIT_YES;
 }
@@ -293,8 +292,7 @@ static enum kith_exit check_revocations(struct retirement *t, size_t unproven)
 		has_log ? "if you signed them with another copy of the file, repeat with --expel"
 			: "if kith issued lists them for the retiring authority's file, repeat "
 			  "with --expel",
-		"the successor would sign %zu revocations that are not in the signing log",
-		unproven);
+		"the heir would sign %zu revocations that are not in the signing log", unproven);
 }
 
 /* --- signing --------------------------------------------------------------------------------- */
@@ -419,7 +417,7 @@ static enum kith_exit check(struct retirement *t)
 	unproven = name_unproven_revocations(t);
 	got = kith_impact_check(
 		t->c, &t->impact, kith_args_has(t->a, "expel"),
-		"renew each with the successor's file: kith renew NODE --authority FILE\n"
+		"renew each with the heir's file: kith renew NODE --authority FILE\n"
 		"a host that is off must run again for that; or use --expel to expel them");
 	return got == KITH_EXIT_YES ? check_revocations(t, unproven) : got;
 }
@@ -499,8 +497,7 @@ enum kith_exit kith_retire_run(struct kith_cli *c, const struct kith_args *a,
 	enum kith_exit got;
 
 	if (heir == NULL && kith_args_has(a, "new"))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
-				     "name the successor with --heir FILE",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "name the heir with --heir FILE",
 				     "--new gives the passphrase of an heir, so it needs --heir");
 	got = kith_signer_open(c, &t.signer, false);
 	if (got == KITH_EXIT_YES)

@@ -35,7 +35,7 @@ static const struct kith_flag kith_authority_flags[] = {
 	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
 	{"reset-scope", 0, NULL, "lift the limits that no flag repeats"},
 	{"new", 0, "FILE", "read the other authority's passphrase from FILE (default: prompt)"},
-	{"heir", 0, "FILE", "the successor's authority file"},
+	{"heir", 0, "FILE", "the heir's authority file"},
 	{"expel", 0, NULL, "expel the hosts whose certificates become invalid"},
 	{NULL, 0, NULL, NULL},
 };
