@@ -19,12 +19,16 @@ check "it fits 40 lines of 80 columns" awk 'length > 80 || NR > 40 { exit 1 }' "
 for task in members register admit why revoke; do
 	check "it has an example of $task" grep -q "^  kith $task " "$tmp/help"
 done
+for text in 'kith admit NAME --ssh' drain forget; do
+	check "it shows $text" grep -q "^  $text " "$tmp/help"
+done
 mv "$tmp/help" "$tmp/short"
 run help --all
 check "help --all" exits 0
 cp "$tmp/out" "$tmp/help"
 run help --json
 check "help as JSON" json 'd["ok"] and len(d["verbs"]) >= 14 and d["flags"][0]["name"] == "socket"'
+check "help --all cuts no usage" json 'all(v["args"] in open("'"$tmp"'/help").read() for v in d["verbs"])'
 cp "$tmp/out" "$tmp/table.json"
 run version
 check "version" grep -qE '^kith [0-9]' "$tmp/out"

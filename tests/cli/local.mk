@@ -6,6 +6,7 @@
 quick_scripts += \
 	%D%/config.sh \
 	%D%/demo.sh \
+	%D%/examples.sh \
 	%D%/exits.sh \
 	%D%/help.sh \
 	%D%/install.sh \

@@ -21,7 +21,7 @@ const struct kith_flag kith_global_flags[] = {
 	{"timeout", 't', "DUR", "time limit for each answer from kithd (default 10s)"},
 	{"idempotency-key", 0, "KEY", "make a change safe to repeat with the same KEY"},
 	{"passphrase", 0, "FILE", "read the authority's passphrase from FILE (default: prompt)"},
-	{"quiet", 'q', NULL, "print only errors on standard error"},
+	{"quiet", 'q', NULL, "omit messages, except errors and important warnings"},
 	{"verbose", 'v', NULL, "print more columns, more detail and a legend"},
 	{"help", 'h', NULL, "show help for the command or for one verb"},
 	{"version", 0, NULL, "show the version"},

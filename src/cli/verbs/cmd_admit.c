@@ -193,6 +193,7 @@ const struct kith_verb kith_verb_admit = {
 		"Install it on the new host with kith join FILE.\n"
 		"A delegated authority's scope supplies the default zone, services and rights.\n"
 		"With --key, the private key never leaves the new host. Needs no daemon.",
+	.example = "db-1 --ssh root@db-1 --days 3650",
 	.flags = kith_admit_flags,
 	.operands_min = 1,
 	.operands_max = 1,

@@ -168,6 +168,7 @@ const struct kith_verb kith_verb_check = {
 		"--json has the full output. ID selects a service or a check. With pass, warn or\n"
 		"fail, reports the result of a ttl check: call it from a timer or from the\n"
 		"service itself.",
+	.example = "backup fail --note 'the disk is full'",
 	.flags = kith_check_flags,
 	.operands_max = 2,
 	.operands = KITH_OPERANDS_LOCAL_IDS,

@@ -33,9 +33,10 @@ const struct kith_verb kith_verb_deregister = {
 	.name = "deregister",
 	.args = "ID",
 	.synopsis = "remove a service from this host",
-	.help = "Removes a registered service. ID defaults to the service's name; to list the\n"
-		"ids, use kith services --all -v.\n"
+	.help = "Removes a registered service. ID is the service's name, unless you registered\n"
+		"it with --id. To list the ids, use kith services --all -v.\n"
 		"To remove a service defined in kith.conf, edit that file.",
+	.example = "web",
 	.operands_min = 1,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_LOCAL_IDS,

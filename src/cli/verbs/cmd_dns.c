@@ -114,6 +114,7 @@ const struct kith_verb kith_verb_dns = {
 		"AAAA, SRV, TXT and so on (default: all). -v adds the additional records and\n"
 		"shows why each instance is included or omitted. Exits with 1 if there is no\n"
 		"record.",
+	.example = "web.service SRV",
 	.operands_min = 1,
 	.operands_max = 2,
 	.run = kith_cmd_dns,

@@ -69,6 +69,7 @@ const struct kith_verb kith_verb_drain = {
 	.help = "Omits a service from answers. It stays listed, and open connections are not\n"
 		"affected. Without ID, drains the whole host, including services registered\n"
 		"later. The drain survives restarts of kithd, until kith undrain.",
+	.example = "web --reason 'deploying v3'",
 	.flags = kith_drain_flags,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_LOCAL_IDS,

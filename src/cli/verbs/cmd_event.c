@@ -41,6 +41,7 @@ const struct kith_verb kith_verb_event = {
 		"its return, within an hour. Name, payload and filter may have 1024 bytes\n"
 		"together; PAYLOAD - reads standard input. --plain prints the event's id.\n"
 		"To see each member's result, send a query instead. See kith-events(7).",
+	.example = "deploy v3 --filter 'web-*'",
 	.flags = flags,
 	.operands_min = 1,
 	.operands_max = 2,

@@ -82,7 +82,7 @@ const struct kith_verb kith_verb_failover = {
 	.name = "failover",
 	.args = "[NAME]",
 	.synopsis = "show which entry of a failover list answers",
-	.help = "Shows the [failover.NAME] lists of kith.conf. The first entry with a usable\n"
+	.help = "Shows the [failover.NAME] lists of kith.conf. The first entry with a preferred\n"
 		"instance answers for NAME.query.kith.internal. With NAME, --json adds its\n"
 		"instances, and the exit status is 1 if there is none.",
 	.operands_max = 1,

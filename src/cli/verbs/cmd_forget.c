@@ -43,6 +43,7 @@ const struct kith_verb kith_verb_forget = {
 		"timing.forget-after. With --everywhere, all other hosts do the same. A member\n"
 		"that is still alive rejoins automatically; to prevent that, revoke it.\n"
 		"NODE is a name, an id, or the first four or more digits of an id.",
+	.example = "db-1 --everywhere",
 	.flags = kith_forget_flags,
 	.operands_min = 1,
 	.operands_max = 1,

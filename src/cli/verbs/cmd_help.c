@@ -14,10 +14,10 @@ static const struct topic {
 	const char *verbs[TOPIC_VERBS_MAX];
 } topics[] = {
 	{"monitoring", 3, {"status", "members", "why", "history", "watch", "wait", "ping", "rtt", "stats"}},
-	{"discovery", 2,
-	 {"services", "register", "deregister", "run", "check", "drain", "undrain", "dns", "pick"}},
+	{"discovery", 3,
+	 {"services", "register", "drain", "undrain", "deregister", "run", "check", "dns", "pick"}},
 	{"resilience", 0, {"report", "failover"}},
-	{"membership", 5, {"init", "admit", "join", "leave", "revoke", "ticket", "forget", "release", "tag"}},
+	{"membership", 6, {"init", "admit", "join", "leave", "forget", "revoke", "ticket", "release", "tag"}},
 	{"events", 0, {"event", "query", "handle"}},
 	{"security", 0, {"renew", "key", "authority", "issued"}},
 	{"other", 0,
@@ -57,6 +57,8 @@ static void help_verb(struct kith_cli *c, const struct kith_verb *v, const struc
 	fprintf(c->out, "usage: kith %s%s%s%s%s%s\n\n%s\n", v->name, sub != NULL ? " " : "",
 		sub != NULL ? sub->name : "", *flags != '\0' ? " [flags]" : "", *args != '\0' ? " " : "",
 		args, sub != NULL ? sub->help : v->help);
+	if (v->example != NULL)
+		fprintf(c->out, "\nexample:\n  kith %s %s\n", v->name, v->example);
 	if (sub == NULL && v->subcommands != NULL) {
 		fprintf(c->out, "\nEach subcommand has its own flags: kith help %s SUBCOMMAND\n", v->name);
 	} else if (*flags != '\0') {
@@ -71,7 +73,7 @@ static void print_verb(FILE *f, const struct kith_verb *v)
 	char left[64];
 
 	if (snprintf(left, sizeof(left), "%s %s", v->name, v->args) > LEFT_WIDTH)
-		fprintf(f, "  %s\n  %*s  %s\n", left, LEFT_WIDTH, "", v->synopsis);
+		fprintf(f, "  %s %s\n  %*s  %s\n", v->name, v->args, LEFT_WIDTH, "", v->synopsis);
 	else
 		fprintf(f, "  %-*s  %s\n", LEFT_WIDTH, left, v->synopsis);
 }
@@ -94,11 +96,11 @@ static void help_short(struct kith_cli *c)
 		if (t->main_count > 0)
 			print_topic(c, t, t->main_count);
 	fputs("\nexamples:\n"
-	      "  kith members                 see the members\n"
-	      "  kith register web:80         register a service\n"
-	      "  kith admit NAME >FILE        let a host in; on that host: kith join FILE\n"
-	      "  kith why NODE                find out why a host is called failed\n"
-	      "  kith revoke NODE             remove a host permanently\n"
+	      "  kith members                                 list the members\n"
+	      "  kith register web:80                         register a service\n"
+	      "  kith admit NAME --ssh root@NAME --days 3650  add a host\n"
+	      "  kith why NODE                                explain a host's failure\n"
+	      "  kith revoke NODE                             remove a host permanently\n"
 	      "\nmore verbs:\n",
 	      c->out);
 	for (const struct topic *t = topics; t->title != NULL; t++) {

@@ -182,6 +182,7 @@ const struct kith_verb kith_verb_history = {
 	.help = "Lists the state changes of members and services that this host saw, and the\n"
 		"changes that its clients made, oldest first. NAME is a member, a service or\n"
 		"an instance id, and may contain * and ?. Exits with 1 if nothing matches.",
+	.example = "db-1 --since 1h",
 	.flags = flags,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_NAMES,

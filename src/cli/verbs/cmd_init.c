@@ -417,6 +417,7 @@ const struct kith_verb kith_verb_init = {
 		"With --plain, prints the authority's public key, for security.authority.\n"
 		"With --identity and no CLUSTER, only creates this host's identity and prints\n"
 		"its public key, for kith admit NAME --key KEY.",
+	.example = "prod --no-member --seed web-1.example.org",
 	.flags = kith_init_flags,
 	.operands_max = 1,
 	.via = kith_via_ignored,

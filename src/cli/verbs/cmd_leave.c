@@ -275,6 +275,7 @@ const struct kith_verb kith_verb_leave = {
 	.help = "Leaves the cluster and stops kithd. Other members list this host as left, not\n"
 		"failed. The host rejoins when kithd starts again, as at a reboot, unless you\n"
 		"give --permanent.",
+	.example = "--permanent",
 	.flags = leave_flags,
 	.via = kith_via_refused,
 	.run = kith_cmd_leave,

@@ -113,6 +113,7 @@ const struct kith_verb kith_verb_members = {
 		"the same field are alternatives; filters on different fields must all match:\n"
 		"web-* db-* zone=a. Members that left appear with --all or a filter on state. -v\n"
 		"adds all addresses, incarnations and ids. Exits with 1 if nothing matches.",
+	.example = "'db-*' state=alive",
 	.flags = kith_members_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_FILTERS,

@@ -80,6 +80,7 @@ const struct kith_verb kith_verb_pick = {
 		"address. Hosts that see the same instances pick the same one. If an instance\n"
 		"disappears, only its keys move. This is not a lock: two hosts can briefly see\n"
 		"different instances. -v adds the host and id. Exits with 1 if none is usable.",
+	.example = "--of web user-42",
 	.flags = kith_pick_flags,
 	.operands_min = 1,
 	.operands_max = 1,

@@ -192,6 +192,7 @@ const struct kith_verb kith_verb_ping = {
 		"not change its state. Exits with 0 if every round got a direct UDP answer,\n"
 		"otherwise with 1. NODE is a name, an id, or the first four or more digits of an\n"
 		"id.",
+	.example = "db-1 --count 2",
 	.flags = kith_ping_flags,
 	.operands_min = 1,
 	.operands_max = 1,

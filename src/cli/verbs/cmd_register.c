@@ -123,6 +123,7 @@ const struct kith_verb kith_verb_register = {
 		"With --file it takes no name, and registers the definitions in Consul's files.\n"
 		"You can also define a service in kith.conf, or tie it to a running program:\n"
 		"see kith help run.",
+	.example = "web:8080 --tag v2 --check-http http://127.0.0.1:8080/health",
 	.flags = kith_register_flags,
 	.operands_max = -1,
 	.run = kith_cmd_register,

@@ -578,6 +578,7 @@ const struct kith_verb kith_verb_renew = {
 		"For an unreachable or expired member, copy a file instead:\n"
 		"  kith renew db-1 --days 3650 --file | ssh root@db-1 'systemctl stop kithd\n"
 		"    kith join -; systemctl start kithd'",
+	.example = "--all --days 3650",
 	.flags = kith_renew_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_MEMBERS,

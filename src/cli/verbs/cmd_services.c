@@ -206,6 +206,7 @@ const struct kith_verb kith_verb_services = {
 		"-v adds all addresses, ids, ports, metadata and the origin of local services.\n"
 		"Exits with 1 if nothing matches.\n"
 		"--on-change runs until Ctrl-C. Its shell command reads the list as JSON.",
+	.example = "web tag=v2 --all",
 	.flags = kith_services_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_SERVICES,

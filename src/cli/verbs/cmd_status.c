@@ -255,6 +255,7 @@ const struct kith_verb kith_verb_status = {
 		"counts, this host, the last synchronisation, and each problem with its id in\n"
 		"kith-troubleshooting(7) and a command to investigate it. Exits with 0 if healthy\n"
 		"or alone, otherwise with 1. Only --all shows the problems of other hosts.",
+	.example = "--all",
 	.flags = flags,
 	.run = kith_cmd_status,
 };

@@ -189,6 +189,7 @@ const struct kith_verb kith_verb_tag = {
 	.help = "Changes this host's tags; other members see them within a second. The change\n"
 		"lasts until kithd restarts or a reload changes node.tag; with --persist it\n"
 		"survives both. Prints the change and the command that undoes it.",
+	.example = "set role=db --persist",
 	.flags = kith_tag_flags,
 	.operands_min = 2,
 	.operands_max = -1,

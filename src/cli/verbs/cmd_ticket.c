@@ -194,6 +194,7 @@ const struct kith_verb kith_verb_ticket = {
 		"fails. Without --name, --zone and --service, the ticket is like a shared\n"
 		"password: anyone who has it can join as any host.\n"
 		"With a pool's file as --authority, the hosts outlive the ticket.",
+	.example = "--name 'job-*' --service web --ttl 1d >job.join",
 	.flags = kith_ticket_flags,
 	.run = kith_cmd_ticket,
 };

@@ -292,6 +292,7 @@ const struct kith_verb kith_verb_undrain = {
 	.help = "Ends a drain. Without ID, restores all local services, including those that\n"
 		"were drained individually. A service returns once it passes a new check, which\n"
 		"runs at once. With --wait, a failure exits with 1 and prints its output.",
+	.example = "web --wait",
 	.flags = kith_undrain_flags,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_LOCAL_IDS,

@@ -434,6 +434,7 @@ const struct kith_verb kith_verb_wait = {
 		"  'member db-1 alive'        the state of one member\n"
 		"  'service web>=2'           usable instances\n"
 		"Exits with 0 when it is true, and with 1 on timeout.",
+	.example = "'service web>=1' --for 2m",
 	.flags = kith_wait_flags,
 	.operands_min = 1,
 	.operands_max = -1,

@@ -27,6 +27,7 @@ const struct kith_verb kith_verb_why = {
 	.synopsis = "explain why a member is failed or suspect",
 	.help = "Shows the failed probes and suspicions with their times, the verdict and the\n"
 		"next step. NODE is a name, an id, or the first four or more digits of an id.",
+	.example = "db-1",
 	.operands_min = 1,
 	.operands_max = 1,
 	.operands = KITH_OPERANDS_MEMBERS,

@@ -47,6 +47,7 @@ struct kith_verb {
 	const char *args;     /* "NODE", "[FILTER...]"; "" for none */
 	const char *synopsis; /* one line */
 	const char *help;     /* paragraphs, wrapped at 78 columns */
+	const char *example;  /* the words after the verb, which tests/cli/examples.sh runs; or NULL */
 	const struct kith_flag *flags; /* its own; NULL: none */
 	int operands_min, operands_max; /* max -1: any number */
 	enum kith_operands operands;
