@@ -83,6 +83,24 @@ static void a_few_dropped_datagrams_are_no_lasting_loss(void **state)
 	assert_int_equal(broken_after_few(10), CHECKER_CEILING);
 }
 
+static void the_lower_ceiling_begins_after_two_windows_of_loss(void **state)
+{
+	struct stability_sample sum = {.missing = UINT32_MAX};
+	struct stability s = {0};
+	int seen = NONE, lossy_s = -60;
+
+	(void)state;
+	while (seen == NONE && lossy_s++ < 60) {
+		sum.now += KITH_SECOND;
+		sum.datagrams += lossy_s > 0 ? 50 : 2;
+		sum.dropped += lossy_s > 0 ? 40 : 0;
+		sum.detection_bytes += lossy_s > 0 ? 9000 : 0;
+		stability_add(&s, HOST, &sum, on_broken, &seen);
+	}
+	assert_int_equal(seen, CHECKER_CEILING);
+	assert_int_equal(lossy_s, 3 * STABILITY_WINDOW);
+}
+
 static void a_recovered_host_is_at_rest_and_complete(void **state)
 {
 	(void)state;
@@ -107,6 +125,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(detection_has_a_ceiling_on_a_bad_network),
 		cmocka_unit_test(a_few_dropped_datagrams_are_no_lasting_loss),
+		cmocka_unit_test(the_lower_ceiling_begins_after_two_windows_of_loss),
 		cmocka_unit_test(a_recovered_host_is_at_rest_and_complete),
 		cmocka_unit_test(answers_change_eight_times_at_most),
 	};
