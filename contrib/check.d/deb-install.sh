@@ -250,7 +250,8 @@ on a 'kith deregister app'
 
 # ---- applications
 
-unit site.service "$(example_from kith-services.5 '^ExecStart=.*kith run' | sed s/web:/site:/)"
+unit site.service "$(example_from kith-operations.7 '^ExecStart=.*kith run' |
+	sed 's/web:/site:/; s|--check-http .*|--ready-tcp -- /usr/bin/webd|')" User=www-data
 printf '#!/bin/sh\nexec python3 -c "%s"\n' \
 	"import signal, socket; s = socket.create_server(('', 8080)); signal.pause()" >"$work/a/usr/bin/webd"
 check "with control.app-group, the manual's unit registers its program" on a '

@@ -69,7 +69,7 @@ SETUP = {
     "kith-dns.7": CLUSTER + WEB,
     "kith-experiments.7": [],
     "kith-failover.7": [("web-1", "printf '[failover.payments]\\ntry = pay\\n' >/etc/kith/kith.conf")]
-    + CLUSTER,
+    + CLUSTER + ADMIN + VIA,
     "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
     "kith-quickstart.7": [],
     "kith-recovery.7": CLUSTER + member("web-2", "a") + member("db-2", "b") + RENEWER + POOL + ADMIN,

@@ -47,7 +47,7 @@
  *		does not change the state: strangers' packets are one (KITH_CALL_DROPPED), and anybody
  *		can send them; that this host is drained is another
  *
- * kith.fleet        {}; kith-api(7) has the reply
+ * kith.fleet        {}; query/front/http/http_schema.c has the reply
  *
  * kith.members      {"filter":[text], "all":bool, "after":text, "limit":1..1000}
  *	A filter is what query/codec/expr.h reads, in one text or in several that are read as one; its
@@ -109,7 +109,7 @@
  *	error not_offered: it serves none
  *
  * kith.watch        {"set":[{"id","kind","name","filter","all"}],"any_change"}
- *	"batches", "current", "cause": see WATCHES in kith-api(7)
+ *	"batches", "current", "cause": see query/calls/watcher.c
  *
  * kith.changes      {"from": index (default: the present one), "wait_ms":0..600000 (default 0),
  *		"kinds": ["member","service"] (default: both), "filter":[text] (as for kith.members)}
