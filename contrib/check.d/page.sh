@@ -27,6 +27,8 @@ start big -c "$tmp/big.conf" -o http.listen=127.0.0.1:0
 start web-1 -o http.listen=127.0.0.1:0
 start web-2 -o cluster.seed="$(addr web-1)"
 start web-3 -o cluster.seed="$(addr web-1)"
-ask web-2 register web --port 80 >"$tmp/out" 2>&1
+for host in web-1 web-2 web-3; do
+	ask $host register web --port 80 >"$tmp/out" 2>&1
+done
 until_true sees web-1 alive web-3
-python3 -B "$top_srcdir/tests/daemon/page.py" "$(url web-1)" "$(pid web-1)" "$(pid web-3)" "$(url big)"
+python3 -B "$top_srcdir/tests/daemon/page.py" "$(url web-1)" "$(pid web-1)" "$(pid web-3)" "$(url big)" "$tmp"

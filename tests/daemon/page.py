@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The status page in Chromium, without a window: page.py URL PID-OF-ITS-KITHD PID-OF-WEB-3 URL-OF-BIG.
+"""The status page in Chromium, without a window: page.py URL PID-OF-ITS-KITHD PID-OF-WEB-3 URL-OF-BIG DIR.
 
-Of the cluster web-1, web-2 and web-3, whose page is web-1's. contrib/check.d/page.sh makes it.
+Of the cluster web-1, web-2 and web-3, whose page is web-1's. contrib/check.d/page.sh makes it,
+with its sockets in DIR.
 """
 
 import itertools
@@ -109,6 +110,8 @@ def visit_big(browser, url):
     browser.call("Page.navigate", url=url)
     browser.shows("it counts all instances", "by('summary').innerText.includes('10,501 of 10,502 instances')")
     browser.shows("the worst service is first", r"/^zoo\s+501 of 502/.test(by('services').innerText)")
+    browser.shows("its one lost instance is found",
+                  r"/^zoo: 1 of 502 instances out\s+big: critical/.test(by('lost').innerText)")
     browser.shows("a cut list says so", "by('found').innerText.includes('1,000 of 1,001 services')")
     browser.look("document.querySelector('#services summary').click()")
     browser.shows("an opened service begins with its worst instance",
@@ -124,7 +127,30 @@ def visit_big(browser, url):
         f".every(at => {hosts}.every(h => Math.hypot(h.x - at.e, h.y - at.f) > 20))"))
 
 
-def tell(url, own_pid, other_pid, big_url):
+def lose_instances(browser, directory):
+    def kith(host, *words):
+        subprocess.run([os.environ["top_builddir"] + "/kith", "--socket", f"{directory}/{host}.sock", "-q",
+                        *words], check=True, stdout=subprocess.DEVNULL)
+
+    kith("web-1", "drain", "web", "--reason", "<b>new disk</b>")
+    kith("web-2", "register", "web", "--port", "80", "--check-ttl", "1h")
+    browser.shows("lost instances come first, although the host is healthy",
+                  r"/^\s*web has lost instances\s+web: 2 of 3 instances out/.test(document.body.innerText) && "
+                  "by('summary').innerText.startsWith('web-1 in test is healthy')")
+    browser.shows("each has its host and cause, as text",
+                  "['web-1: drained (<b>new disk</b>)', 'web-2: critical']"
+                  ".every(line => by('lost').innerText.includes(line))")
+    kith("web-2", "register", "queue", "--port", "81", "--check-ttl", "1h")
+    browser.shows("a service without any instance leads",
+                  r"/^\s*2 services have lost instances\s+queue: 1 of 1/.test(document.body.innerText)")
+    kith("web-2", "deregister", "queue")
+    kith("web-2", "register", "web", "--port", "80")
+    kith("web-1", "undrain", "web")
+    browser.shows("the host's state returns with the instances",
+                  "by('verdict').innerText.includes('is healthy') && by('lost').innerText === ''")
+
+
+def tell(url, own_pid, other_pid, big_url, directory):
     browser = Browser(shutil.which("chromium") or shutil.which("chromium-browser"))
     verdict = "document.getElementById('verdict').innerText"
     rows = "document.querySelectorAll('#members tr')"
@@ -140,6 +166,8 @@ def tell(url, own_pid, other_pid, big_url):
                   "/members? · healthy/.test(document.getElementById('fleet').innerText)")
     browser.shows("each member is on the map", "document.querySelectorAll('#dots .dot').length === 3")
     browser.shows("the service is listed", "document.getElementById('services').innerText.startsWith('web')")
+
+    lose_instances(browser, directory)
 
     typed = "document.getElementById('filter').value = '{}'; " \
         "document.getElementById('filter').dispatchEvent(new Event('input', {{bubbles: true}}))"
@@ -167,7 +195,8 @@ def tell(url, own_pid, other_pid, big_url):
 
     os.kill(other_pid, signal.SIGKILL)
     browser.shows("who fails is told without a reload",
-                  f"{verdict}.includes('degraded') && {rows}[0].innerText.includes('failed')")
+                  f"by('summary').innerText.includes('degraded') && {rows}[0].innerText.includes('failed')")
+    browser.shows("and so is its instance", "by('lost').innerText.includes('web-3: the host failed')")
     check("nothing was asked of others", all(u.startswith((url, "about:")) for u in browser.asked()),
           browser.asked())
     check("the console is empty", not browser.complaints(), browser.complaints())
@@ -182,6 +211,6 @@ def tell(url, own_pid, other_pid, big_url):
     browser.close()
 
 
-tell(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4])
+tell(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4], sys.argv[5])
 print(f"1..{next(count) - 1}")
 sys.exit(len(failed) > 0)

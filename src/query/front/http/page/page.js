@@ -5,12 +5,17 @@
  */
 "use strict";
 
-const LIMIT = 500, CHANGES = 50, WAIT_MS = 5000, STALE_S = 12;
+const LIMIT = 500, CHANGES = 50, LOST = 5, CAUSES = 3, WAIT_MS = 5000, STALE_S = 12;
 const LOOKS = {
 	healthy: "ok", alive: "ok", passing: "ok", joining: "wait", starting: "wait", restarting: "wait",
 	alone: "wait", leaving: "wait", degraded: "warn", suspect: "warn", warning: "warn", isolated: "bad",
 	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", silent: "bad",
 	left: "off", drained: "off", absent: "off", overdue: "bad", offline: "off", replaced: "off", departed: "off",
+};
+const REASONS = {
+	left: "the host left or shut down", failed: "the host failed",
+	unconfirmed: "the host is reported as failed", silent: "the host does not answer probes",
+	ejected: "ejected after failed requests", quarantined: "the host failed too often",
 };
 const by = id => document.getElementById(id);
 let chosen = null; /* name of the member that is looked at, and from; null: this host */
@@ -82,6 +87,7 @@ const trip = us => us < 995 ? (us / 1000).toFixed(2) + " ms" : us < 9950 ? (us /
 const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
 const part = (n, all, one) => `${n.toLocaleString("en")} of ${count(all, one)}`;
+const some = (all, n) => all.length > n ? [...all.slice(0, n), `and ${all.length - n} more`] : all;
 const state = m => m.quarantined_ms ? "quarantined" : m.absence || m.state;
 const stateOf = s => s.usable ? s.health
 	: ["failed", "left", "unconfirmed", "quarantined"].includes(s.reason) ? "absent" : s.reason;
@@ -252,13 +258,33 @@ function drawMap(members, origin) {
 const problem = p => make("li", {class: p.note ? "wait" : "warn"},
 	(p.member ? p.member + ": " : "") + p.message, " ", ...p.hint ? [make("kbd", {}, p.hint)] : []);
 
-function drawStatus(s) {
-	const look = LOOKS[s.state], {alive} = s.members;
-	const {instances, unusable} = s.services || {};
-	document.title = `${s.state} · ${s.cluster.name}`;
-	put(by("verdict"), s.cluster.name + s.state, shape(s.state), `${s.self.name} in ${s.cluster.name} is `,
-		make("b", {class: look}, s.state));
-	put(by("summary"), [s.message, count(alive, "member") + " alive",
+const share = c => c.usable === c.instances ? "passing" : c.usable ? "warning" : "critical";
+
+/* Lists the worst services, each with its hosts by cause. */
+async function drawLost(lost) {
+	const worst = await Promise.all(lost.slice(0, LOST).map(async c => {
+		const {services} = await ask("services", {name: c.name, filter: "state!=passing state!=warning"});
+		const causes = groups(services.filter(s => !s.usable),
+			s => REASONS[s.reason] || s.reason + (s.note && ` (${s.note})`));
+		return {c, lines: [`${c.name}: ${part(c.instances - c.usable, c.instances, "instance")} out`,
+			...some([...causes].map(([cause, its]) =>
+				`${some([...new Set(its.map(s => s.node))], CAUSES).join(", ")}: ${cause}`), CAUSES)]};
+	}));
+	list(by("lost"), worst, w => w.c.name, () => make("ul"), (ul, {c, lines}) => {
+		ul.className = LOOKS[share(c)];
+		list(ul, lines, line => line, line => make("li", {}, line));
+	});
+}
+
+/* An isolated host cannot tell what the services have lost, so its own state stays first. */
+function drawStatus(s, lost) {
+	const {alive} = s.members, {instances, unusable} = s.services || {};
+	const host = `${s.self.name} in ${s.cluster.name} is `, leads = lost.length > 0 && s.state !== "isolated";
+	const [subject, verdict, word] = !leads ? [host, s.state, s.state]
+		: [lost.length > 1 ? lost.length + " services have " : lost[0].name + " has ", "lost instances", share(lost[0])];
+	document.title = `${verdict} · ${s.cluster.name}`;
+	put(by("verdict"), subject + word, shape(word), subject, make("b", {class: LOOKS[word]}, verdict));
+	put(by("summary"), [leads && host + s.state, s.message, count(alive, "member") + " alive",
 		instances ? `${part(instances - unusable, instances, "instance")} usable` : ""].filter(t => t).join(" · "));
 	list(by("problems"), s.problems, p => p.code + p.member + p.message, problem);
 	put(by("seen"), `View from ${s.self.name}, kithd ${s.self.version}`);
@@ -318,18 +344,16 @@ async function drawInstances(ul, name) {
 }
 
 /* kithd counts the instances, and lists only those of an opened service. */
-async function drawServices(status) {
-	by("what").hidden = !status.sync.ready || !status.services?.instances;
-	if (by("what").hidden)
-		return;
-	const {counts, total} = await ask("counts", {name: `*${by("search").value.trim()}*`});
+async function drawServices(all) {
+	by("what").hidden = !all.total;
+	const text = by("search").value.trim();
+	const {counts, total} = text && all.total ? await ask("counts", {name: `*${text}*`}) : all;
 	put(by("found"), total > counts.length ? `The worst ${part(counts.length, total, "service")}: search to see others`
 		: count(total, "service"));
 	list(by("services"), counts, c => c.name, c => make("details", {},
 		make("summary", {}, make("b", {}, c.name), make("span")), make("p"), make("ul")), (details, c) => {
 		const text = `${c.usable} of ${c.instances} `;
-		put(details.querySelector("span"), text, text,
-			shape(c.usable === c.instances ? "passing" : c.usable ? "warning" : "critical"));
+		put(details.querySelector("span"), text, text, shape(share(c)));
 	});
 	for (const [name, details] of by("services").items)
 		if (details.open)
@@ -422,8 +446,12 @@ async function look() {
 	const status = await ask("status");
 	if (chosen === status.self.name)
 		chosen = null;
-	drawStatus(status);
-	await drawServices(status);
+	const services = status.sync.ready ? await ask("counts") : {counts: [], total: 0};
+	const lost = services.counts.filter(c => c.usable < c.instances)
+		.sort((a, b) => a.usable / a.instances - b.usable / b.instances);
+	drawStatus(status, lost);
+	await drawLost(lost);
+	await drawServices(services);
 	const members = await askMembers();
 	drawMembers(members);
 	const origin = chosen && await askMember(chosen).catch(() => null);
