@@ -38,7 +38,7 @@ struct kith_node;
 
 /* --- configuration --------------------------------------------------------------------------- */
 
-/* Detector timings; kith_config_init() fills in the profile's. kith-protocol(7) has the table. */
+/* Detector timings; kith_config_init() fills in the profile's. kith.conf(5) has the table. */
 struct kith_timing {
 	kith_us period;        /* one probe round each; 100 ms to 60 s */
 	kith_us probe_timeout; /* Td: direct answers are awaited this long; < period */
