@@ -87,6 +87,22 @@ else
 	ok "a link to no page is caught"
 fi
 
+# has_section PAGE TITLE
+has_section() { grep -qx "\.S[hs] $2" "$top_srcdir/man/$1"; }
+sed -nE '/^\.Sh INDEX BY TASK/,/^\.El/s/.* Ta Xr ([^ ]+) ([1-8]) Ta /\1.\2 /p' \
+	"$top_srcdir/man/kith-intro.7" >"$tmp/index"
+check "the introduction has an index by task" test -s "$tmp/index"
+while read -r page title; do
+	check "the index leads to $title in $page" has_section "$page" "$title"
+done <"$tmp/index"
+
+# man -k searches only these lines.
+grep -h '^\.Nd ' "$top_srcdir"/man/*.[1578] >"$tmp/summaries"
+for task in backup certificate container decommission deploy drain firewall 'health check' 'load balancer' \
+	monitoring partition reboot revoke rollback upgrade; do
+	check "man -k finds '$task'" grep -qi "$task" "$tmp/summaries"
+done
+
 public_functions "$top_srcdir/include" >"$tmp/names"
 covers "public function" include/kith/kith.h '*.3'
 constants() { x_rows "$top_srcdir/include/kith/$1" "$2" | sed "s/^/$3/"; }
