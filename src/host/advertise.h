@@ -4,7 +4,7 @@
  *
  * A configured address is used as it is, and so is a specific listen address. For a wildcard socket the
  * routes to seeds and members decide (host/route.h); an interface or a subnet limits their choice.
- * kithd(8), Addresses, has the rules.
+ * kithd(8), Addresses, has the main rules.
  */
 #ifndef KITH_HOST_ADVERTISE_H
 #define KITH_HOST_ADVERTISE_H

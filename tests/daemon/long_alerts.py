@@ -58,7 +58,7 @@ def serve(host, name, release=0):
 
 
 def start_prometheus(*sources):
-    """As in kith-metrics(7), except that the hosts share an address, so a tag names each one's port."""
+    """As in kith-operations(7), except that the hosts share an address, so a tag names each one's port."""
     job = {"job_name": "kith",
            "http_sd_configs": [{"url": f"http://{http_address(host)}/kith/v1/prometheus/members?port=1",
                                 "refresh_interval": "15s"} for host in sources],

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* When a host becomes ready, and when it ceases to be: the rules and times of kithd(8). */
+/* When a host becomes ready, and when it ceases to be: the rules of core/node/readiness.h. */
 #include "core/node/node.h"
 #include "sim/world/offers.h"
 #include "sim/world/process.h"

@@ -4,7 +4,7 @@
  *
  * A path is one port of one remote member: that of an instance, or 0 for its gossip port. A test
  * connects to it in both families, and the answers omit a family that does worse than the other.
- * kith-services(5), Address families, has the rules. The caller makes the connections:
+ * kith-services(5), Address families, has the main rules. The caller makes the connections:
  *
  *	kith_families_next() -> two connections -> kith_families_conclude()
  */

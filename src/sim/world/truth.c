@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The limits that kithd(8) states. The core would always agree with its own constants. */
+/* The limits of core/node/readiness.h. The core would always agree with its own constants. */
 static const kith_us snapshot_life_us = 3600 * KITH_SECOND, seed_wait_us = 30 * KITH_SECOND,
 		     refusal_wait_us = 90 * KITH_SECOND, absence_max_us = 60 * KITH_SECOND;
 
