@@ -20,6 +20,8 @@ judge a ''
 claim_exit "a sound file passes" 0
 judge a '[dns]\nlisten = 192.0.2.1:5486'
 claim_exit "an address that the host lacks" 78 dns.listen
+judge a '[http]\nmonitor = 192.0.2.1/32\nlisten = 0.0.0.0\nlisten = [::]'
+claim_exit "two values that both cover IPv4" 78 "includes IPv4"
 judge a "[control]\nsocket = /$(printf %0110d 0)"
 claim_exit "a socket path that is too long" 78 "107 characters"
 

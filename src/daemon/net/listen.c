@@ -187,8 +187,10 @@ int kith_listens_check_settings(const struct kith_conf *c, bool has_dns, struct 
 			if (!collide(&p->addr, &q->addr) || (q->is_optional && !has_dns))
 				continue;
 			kith_conf_blame(c, p->id, p->item, r,
-					"cannot listen on port %u: %s.listen has it already; choose another",
-					p->addr.port, kith_options[q->id].section);
+					"cannot listen on port %u: %s.listen has it already; %s",
+					p->addr.port, kith_options[q->id].section,
+					p->id == q->id ? "remove one value ([::] includes IPv4)"
+						       : "choose another");
 			return 78;
 		}
 	}

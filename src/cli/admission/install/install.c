@@ -37,6 +37,8 @@ static const char *stop_hint(const struct kith_install *in)
 		       : "stop kithd first: systemctl stop kithd";
 }
 
+static const char state_hint[] = "make it writable, use sudo, or give --state DIR (for kith run, set HOME)";
+
 /* What is written between begin() and finish() belongs to the owner of the state directory. */
 static enum kith_exit begin(struct kith_install *in, struct kith_cli *c)
 {
@@ -46,8 +48,7 @@ static enum kith_exit begin(struct kith_install *in, struct kith_cli *c)
 		error = kith_place_become_owner(in->state_dir);
 	if (error == 0)
 		return KITH_EXIT_YES;
-	return kith_cli_fail_errno(c, error, "use sudo, or --state DIR",
-				   "cannot use the state directory %s", in->state_dir);
+	return kith_cli_fail_errno(c, error, state_hint, "cannot use the state directory %s", in->state_dir);
 }
 
 static enum kith_exit lock(struct kith_install *in, struct kith_cli *c)
@@ -64,8 +65,7 @@ static enum kith_exit lock(struct kith_install *in, struct kith_cli *c)
 		in->is_open = true;
 	else
 		got = kith_admit_file_failure(c, result, &report, in->state_dir,
-					      result == KITH_FILE_BUSY ? stop_hint(in)
-								       : "use sudo, or --state DIR");
+					      result == KITH_FILE_BUSY ? stop_hint(in) : state_hint);
 	kith_report_clear(&report);
 	return got;
 }
@@ -121,7 +121,7 @@ static enum kith_exit finish(struct kith_install *in, struct kith_cli *c,
 	if (result != KITH_FILE_OK)
 		got = kith_admit_file_failure(c, result, report, in->state_dir,
 					      result == KITH_FILE_EXISTS   ? hint
-					      : result == KITH_FILE_DENIED ? "use sudo, or --state DIR"
+					      : result == KITH_FILE_DENIED ? state_hint
 									   : NULL);
 	kith_report_clear(report);
 	return got;

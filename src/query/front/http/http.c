@@ -214,7 +214,8 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		     "the Origin or Host header does not match this host or http.host-name",
 		     "use 127.0.0.1 or localhost, or send the token over TCP");
 	else if (right == KITH_HTTP_NOTHING)
-		fail(c, 401, "not_allowed", "a request from outside loopback needs the token in http.token-file",
+		fail(c, 401, "not_allowed",
+		     "a client outside loopback and http.monitor needs the token in http.token-file",
 		     "send Authorization: Bearer TOKEN, or list the client in http.monitor or "
 		     "network.local");
 	else if (!find_named_route(c, &allowed) && allowed == 0)
