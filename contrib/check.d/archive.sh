@@ -13,7 +13,7 @@ cp "$top_srcdir"/build-archive/kith-*.tar.gz "$work/fresh/root"
 printf '192.0.2.%s\n' '1 systemd' '2 openrc' '3 admin' >>"$work/fresh/etc/hosts"
 need "a host gets ssh" prepare fresh '
 	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
-	apt-get install -y --no-install-recommends openssh-server busybox-static openssl procps sudo
+	apt-get install -y --no-install-recommends openssh-server busybox-static man-db openssl procps sudo
 	cd /root; mkdir -p .ssh; ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519
 	install -D .ssh/id_ed25519.pub /etc/skel/.ssh/authorized_keys
 	useradd -m -p \* ops; echo "ops ALL=NOPASSWD: ALL" >/etc/sudoers.d/ops
@@ -101,6 +101,7 @@ steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-ins
 for host in admin systemd openrc; do
 	eval "$steps"
 done
+check "man -k finds a task" on admin 'man -k partition | grep kith-troubleshooting'
 need "one command admits a host under systemd" on admin '
 	kith init prod --no-member --seed 192.0.2.1 --seed 192.0.2.2
 	kith admit systemd --ssh ops@systemd --renewer 2>log || { cat log; false; }; not grep scheduled log'
