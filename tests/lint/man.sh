@@ -99,7 +99,7 @@ done <"$tmp/index"
 # man -k searches only these lines.
 grep -h '^\.Nd ' "$top_srcdir"/man/*.[1578] >"$tmp/summaries"
 for task in backup certificate container decommission deploy drain firewall 'health check' 'load balancer' \
-	monitoring partition reboot revoke rollback upgrade; do
+	ipv6 monitoring partition reboot retire revoke rollback upgrade; do
 	check "man -k finds '$task'" grep -qi "$task" "$tmp/summaries"
 done
 
