@@ -4,8 +4,8 @@
  *
  * A host is a copy if it has another machine id, or if two of three marks have changed since its
  * last start: the host name, the firmware's UUID and the id's time. With a read-only /etc, each
- * boot makes a temporary id, which counts only as the third mark. A copy keeps its stored services, and
- * its former identity moves to the subdirectory former-ID, from which kithd can start.
+ * boot makes a temporary id, which counts only as the third mark. A copy keeps its stored services,
+ * and its former identity moves to the subdirectory former-ID, from which kithd can start.
  *
  * The file `machine` has a line of eight hex digits for each mark, and one for their CRC-32.
  * Release 1.2.0 writes and reads only the first line. Marks are checksums, as machine-id(5) asks.

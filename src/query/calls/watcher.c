@@ -6,9 +6,10 @@
  * waits for the next call. A client whose socket is empty is therefore current, and one that does
  * not read costs nothing. With "any_change", every rise of the index counts as a change.
  *
- * An item of "set" opens a watch, or closes it if the item has only an "id". A reply has these keys:
- * - "batches": each has its watch's "id"; see Batches in kith-api(7). A "minor" batch only updates round
- *   trips. "closed" means an invalid filter or a limit of feed.h; the client then downloads whole answers.
+ * An item of "set" opens a watch, or closes it if the item has only an "id". A reply has:
+ * - "batches": each has its watch's "id"; see Batches in kith-api(7). A "minor" batch only updates
+ *   round trips. "closed" means an invalid filter or a limit of feed.h; the client then downloads
+ *   whole answers.
  * - "current": if it is false, the client must call again at once.
  * - "cause": why the host is not ready. There are no batches until then.
  */

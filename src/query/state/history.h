@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* Makes the entries of the history. The daemon has the files, and query/calls/history.c reads them.
- * A quarter of their space is closed to churn, so that deployments cannot displace a member's failure.
- * A crash can lose the last second, and a power failure whatever the kernel had not written. */
+ * A quarter of their space is closed to churn, so that deployments cannot displace a member's
+ * failure. A crash can lose the last second, and a power failure whatever the kernel had not
+ * written. */
 #ifndef KITH_QUERY_HISTORY_H
 #define KITH_QUERY_HISTORY_H
 

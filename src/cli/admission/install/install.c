@@ -48,7 +48,8 @@ static enum kith_exit begin(struct kith_install *in, struct kith_cli *c)
 		error = kith_place_become_owner(in->state_dir);
 	if (error == 0)
 		return KITH_EXIT_YES;
-	return kith_cli_fail_errno(c, error, state_hint, "cannot use the state directory %s", in->state_dir);
+	return kith_cli_fail_errno(c, error, state_hint, "cannot use the state directory %s",
+				   in->state_dir);
 }
 
 static enum kith_exit lock(struct kith_install *in, struct kith_cli *c)
