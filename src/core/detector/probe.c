@@ -124,7 +124,8 @@ static void verdict(struct kith_node *n, struct kith_round *r)
 	if (kith_ledger(n, p) != NULL)
 		kith_timer_set_earlier(n, &p->ledger->reprobe,
 				       n->now + kith_timeout_reprobe_us(refused, is_lost && r->is_new));
-	if (r->is_new && !refused && !stalled && !kith_zone_is_near(n, p))
+	/* A lone host can be in the group of a large zone, and still probe that zone rarely. */
+	if (r->is_new && !refused && !stalled && !(kith_zone_is_near(n, p) && kith_zone_is_in_circle(n, p)))
 		kith_search_zone(n, p);
 	kith_suspect_round_failed(n, p, &v);
 	/* Other members find and report the dead, but nobody reports to a node that is cut off. */

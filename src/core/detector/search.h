@@ -27,8 +27,8 @@ struct kith_search {
 	kith_us reported_at; /* a suspicion last started a probe of the successor; KITH_NEVER */
 };
 
-/* The far member p has missed a round, and its zone may be cut off. Far members have few turns, so
- * this probes others of that zone at once. */
+/* A far or rarely probed member p has missed a round, and its zone may be cut off. This function
+ * probes others of that zone at once. */
 void kith_search_zone(struct kith_node *n, const struct kith_peer *p);
 /* The first suspicion of an unreachable member arrived. Probes the successor, at most once a
  * period. */
