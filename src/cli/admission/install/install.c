@@ -37,7 +37,7 @@ static const char *stop_hint(const struct kith_install *in)
 		       : "stop kithd first: systemctl stop kithd";
 }
 
-static const char state_hint[] = "make it writable, use sudo, or give --state DIR (for kith run, set HOME)";
+static const char state_hint[] = "make it writable, use sudo, set HOME, or give --state DIR";
 
 /* What is written between begin() and finish() belongs to the owner of the state directory. */
 static enum kith_exit begin(struct kith_install *in, struct kith_cli *c)
