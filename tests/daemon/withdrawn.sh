@@ -6,6 +6,13 @@
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}"
 
+# kithd writes this mark just after the epoch. A crash between the two looks like a run of an older release.
+has_marked_epoch() {
+	test "$(tail -c 4 "$tmp/$1/has-services" | od -An -tu1 |
+		awk '{ printf "%d", $1 + 256 * ($2 + 256 * ($3 + 256 * $4)) }')" \
+		= "$(sed -n 's/^epoch = //p' "$tmp/$1/epoch")"
+}
+
 cluster owner absent emptied upgraded
 printf '[service.configured]\nport = 80\n' >"$tmp/first.conf"
 start owner -c "$tmp/first.conf"
@@ -41,6 +48,7 @@ stop owner KILL
 start owner -o "cluster.seed=$(addr emptied)"
 # This change writes the file again, without the entry of the configured service.
 ask owner -q tag set --persist generation=2
+check "the owner marks its new epoch" until_true has_marked_epoch owner
 stop owner KILL
 start owner -o "cluster.seed=$(addr emptied)"
 ask owner -q register latest --port 83
