@@ -106,7 +106,7 @@ bool kith_partner_may_repair(const struct kith_node *n, const struct kith_peer *
 }
 
 /* A random member to synchronise with: until we have joined, one that is no partner yet. Seeds have
- * newcomers to answer, who know nobody else, so they come last while the others have news. */
+ * newcomers to answer, who know nobody else, so they come last until syncs bring little. */
 static struct kith_peer *next_partner(struct kith_node *n)
 {
 	struct kith_peer *some[KITH_JOIN_PARTNERS + 1], *seed = NULL;
@@ -121,7 +121,8 @@ static struct kith_peer *next_partner(struct kith_node *n)
 		if (!n->partners->is_joined && is_partner(n, &some[i]->record->mid))
 			continue;
 		if (!is_seed(n, some[i]) ||
-		    (n->partners->is_joined && (kith_partner_is_waiting(n) || !n->partners->is_catching_up)))
+		    (n->partners->is_joined &&
+		     (kith_partner_is_waiting(n) || n->partners->gap >= KITH_SYNC_GAP_USUAL)))
 			return some[i];
 		seed = some[i];
 	}
