@@ -33,6 +33,11 @@ pkgconfig_DATA = libkith.pc libkith-client.pc
 
 EXTRA_DIST += LICENSE README.md .clang-format .clang-tidy .editorconfig .gitattributes .ci contrib
 
+# Automake also copies the build directory's contrib, whose dependency files would break another build.
+dist-hook:
+	find '$(distdir)/contrib' \( -name .deps -o -name .dirstamp -o -name '*.o' -o -name __pycache__ \) \
+		-prune -exec rm -rf {} +
+
 AM_DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
 # The loader finds a library in /usr/local/lib only through its cache.

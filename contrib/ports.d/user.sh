@@ -9,7 +9,10 @@
 : "${work:?}" "${top_builddir:?}"
 
 new_host a
+need "an example is built" make -s -C "$top_builddir" tests/api/router
 need "make dist" env XZ_OPT=-0 make -s -C "$top_builddir" dist
+check "the tarball has no object of that build" \
+	test -z "$(tar tf "$top_builddir"/kith-*.tar.xz | grep -E '[.](o|Po|dirstamp)$')"
 cp "$top_builddir"/kith-*.tar.xz "$work/a/srv/kith.tar.xz"
 cp "$top_srcdir/contrib/dist/packages.sh" "$work/a/srv"
 need "the libraries install" prepare a 'sh /srv/packages.sh build
@@ -27,6 +30,6 @@ need "the tarball builds" as_user "tar xf /srv/kith.tar.xz; cd kith-*
 	sh contrib/dist/packages.sh check; ./configure -q CFLAGS=-O0; make -s -j${jobs:-2}"
 check "the tests pass" as_user "cd kith-*
 	make -s -j$((2 * ${jobs:-2})) check-tiers TIERS='quick ci slow' OMIT='sim story' >../log 2>&1 ||
-		{ grep -vE '^(ok|PASS|SKIP|=|1[.]|$)' test-suite.log; false; }"
+		{ grep -vE '^(ok|PASS|SKIP|=|1[.]|$)' test-suite.log || tail -n 40 ../log; false; }"
 check "and name the tools that they lack" grep -q 'SKIP.* is missing' "$work/a/home/user/log"
 done_testing
