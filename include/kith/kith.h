@@ -233,8 +233,7 @@ struct kith_out {
 /* Makes a node. It emits PERSIST at once and signs nothing before kith_node_persisted().
  * unix_ms is the wall clock. KITH_ENOMEM, KITH_EINVAL (a field out of range), KITH_EKEY,
  * KITH_ECERT (ours is malformed, for another identity, or from an unknown authority),
- * KITH_ESCOPE (ours is outside its issuer's scope), KITH_EEXPIRED, KITH_EEPOCH, KITH_ECRYPTO.
- * *n is written on success only. */
+ * KITH_ESCOPE, KITH_EEXPIRED, KITH_EEPOCH, KITH_ECRYPTO. *n is written on success only. */
 KITH_API KITH_MUST_USE int kith_node_new(struct kith_node **n, const struct kith_config *c,
 					 kith_us now, int64_t unix_ms);
 /* Wipes the secrets and frees everything; sets *n to NULL. NULL inside is fine. */
