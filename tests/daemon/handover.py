@@ -43,7 +43,8 @@ def unassigned_port():
 
 
 class Manager:
-    def __init__(self):
+    def __init__(self, state):
+        self.state = state
         self.notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.notify.bind("notify")
         self.notify.settimeout(lookups.PATIENCE_S)
@@ -57,7 +58,7 @@ class Manager:
                    LISTEN_FDS=str(len(copies)), LISTEN_FDNAMES=":".join(name for name, _ in self.held))
         self.pid = os.posix_spawn("/bin/sh", [
             "sh", "-c", 'LISTEN_PID=$$ exec "$@"', "-", BUILD / "kithd", "-c", "kith.conf",
-            "--state", "state", "--socket", "./kithd.sock", "-onetwork.listen=127.0.0.1:0",
+            "--state", self.state, "--socket", "./kithd.sock", "-onetwork.listen=127.0.0.1:0",
             *(f"-o{setting}" for setting in settings)], env | variables, file_actions=files)
         for fd in copies:
             os.close(fd)
@@ -96,7 +97,7 @@ class Manager:
 
 
 def scenes(m):
-    kith("init", "test", "--name", "a", "--state", "state", "--config", ".", "--seed", "127.0.0.1:1")
+    kith("init", "test", "--name", "a", "--state", m.state, "--config", ".", "--seed", "127.0.0.1:1")
     m.start("dns.listen=127.0.0.1:0")
     port = m.addresses()[0][1]
     dns = f"dns.listen=127.0.0.1:{port}"
@@ -181,9 +182,12 @@ def main():
     if "ldns" not in versions or "libmicrohttpd" not in versions:
         print("1..0 # SKIP by design: kithd was built without DNS or HTTP")
         return 0
-    with tempfile.TemporaryDirectory(prefix="kith-test.") as tmp:
+    # Queries wait only half a second for the start, and a busy disk may take longer to store the epoch.
+    memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+    with tempfile.TemporaryDirectory(prefix="kith-test.") as tmp, \
+            tempfile.TemporaryDirectory(prefix="kith-test.", dir=memory) as state:
         os.chdir(tmp)
-        manager = Manager()
+        manager = Manager(state)
         try:
             scenes(manager)
         finally:
