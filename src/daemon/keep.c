@@ -31,6 +31,8 @@ static void on_saved(void *daemon, enum kith_save what, uint64_t token, const ch
 	struct kith_daemon *d = daemon;
 
 	kith_stored_report(d, names[what], &d->is_save_failing[what], why);
+	if (what == KITH_SAVE_EPOCH)
+		kith_checker_started(d->checker);
 	if (what == KITH_SAVE_SERVICES) {
 		kith_offering_saved(d, token, why == NULL);
 	} else if (what == KITH_SAVE_KEPT) {

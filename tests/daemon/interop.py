@@ -51,13 +51,16 @@ class Daemon:
                   "--seed", "127.0.0.1:1", "--authority", "test.authority", *self.init_flags)
         self.start()
 
-    def start(self, **environment):
+    def launch(self, **environment):
         with open(self.home / "log", "w") as log:
             self.process = subprocess.Popen(
                 [f"{BUILD}/kithd", "-c", self.conf, "--state", self.home / "state", "--log", "text",
                  "--socket", self.home / "kithd.sock", *(f"-o{option}" for option in self.options)],
                 stdout=log, stderr=log, env={**os.environ, **environment})
         until(lambda: " daemon.start " in self.log() and " http.listen " in self.log())
+
+    def start(self, **environment):
+        self.launch(**environment)
         self.kith("wait", "members>=1")
 
     def kill(self):

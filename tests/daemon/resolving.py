@@ -130,6 +130,20 @@ class World:
 
 
 @contextlib.contextmanager
+def stalled_epoch(w):
+    """Yields the environment of a kithd that cannot store its epoch until the block ends."""
+    source = pathlib.Path(os.environ["top_srcdir"], "tests/lab/torture/disk.c")
+    subprocess.run(["cc", "-shared", "-fPIC", source, "-o", w.home / "disk.so", "-ldl"], check=True)
+    with open(w.home / "disk-mode", "wb") as mode:
+        os.pwrite(mode.fileno(), b"s", 0)
+        try:
+            yield {"LD_PRELOAD": f"{w.home}/disk.so", "TORTURE_DISK": f"{w.home}/state/epoch",
+                   "TORTURE_DISK_MODE": str(mode.name)}
+        finally:
+            os.pwrite(mode.fileno(), b"-", 0)
+
+
+@contextlib.contextmanager
 def paused(process):
     process.send_signal(signal.SIGSTOP)
     try:
@@ -350,6 +364,15 @@ def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
     assert w.kithd.process.wait(PATIENCE_S) == 0
     w.kithd.start()
     assert w.health("outer") == "passing", "the last check before the stop failed: " + w.kith("check")
+    with stalled_epoch(w) as environment:
+        w.kithd.process.terminate()
+        assert w.kithd.process.wait(PATIENCE_S) == 0
+        w.kithd.launch(**environment)
+        until(lambda: w.counter("unready") > 2)  # a second run has begun, since each asks for two families
+        assert re.search(r"^passing\s+outer", w.kith("check"), re.M), w.kith("check")
+    w.kith("wait", "service outer>=1")
+    w.kith("deregister", "inner")
+    until(lambda: w.health("outer") == "critical")
     w.kith("deregister", "outer")
 
 

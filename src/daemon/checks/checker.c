@@ -49,8 +49,11 @@ void kith_job_done(struct kith_job *job, enum kith_service_health health)
 	struct kith_checks *checks = job->checker->checks;
 
 	end(job);
-	kith_checks_result(checks, kith_clock_now(), job->token, health,
-			   (struct kith_bytes){(const uint8_t *)job->output, job->len});
+	if (job->is_early && health == KITH_SERVICE_CRITICAL)
+		kith_checks_skip(checks, kith_clock_now(), job->token);
+	else
+		kith_checks_result(checks, kith_clock_now(), job->token, health,
+				   (struct kith_bytes){(const uint8_t *)job->output, job->len});
 	free(job);
 }
 
@@ -169,6 +172,7 @@ static void start(struct kith_checker *c, const struct kith_check_run *run)
 	}
 	job->checker = c;
 	job->token = run->token;
+	job->is_early = !c->is_started;
 	job->check = *run->check;
 	job->way = way_of(&job->check);
 	job->io.fd = -1;
@@ -244,6 +248,11 @@ void kith_checker_free(struct kith_checker **checker)
 	ev_signal_stop(c->host->loop, &c->child);
 	free(c);
 	*checker = NULL;
+}
+
+void kith_checker_started(struct kith_checker *checker)
+{
+	checker->is_started = true;
 }
 
 void kith_checker_stopping(struct kith_checker *checker)

@@ -30,6 +30,9 @@ struct kith_checker *kith_checker_new(struct kith_host *host, struct kith_checks
 void kith_checker_free(struct kith_checker **checker);
 /* Begins what is due; the results come later, or at once. */
 void kith_checker_turn(struct kith_checker *checker);
+/* kithd has tried to store its epoch. A run that began earlier and fails has no result, because its
+ * target may be a name that kithd could not answer yet. */
+void kith_checker_started(struct kith_checker *checker);
 /* kithd is stopping, and a service manager may kill its children too. From now on, a check that is
  * killed or cannot start has no result. */
 void kith_checker_stopping(struct kith_checker *checker);
@@ -47,6 +50,7 @@ struct kith_job {
 	struct kith_checker *checker;
 	const struct kith_check_way *way;
 	uint64_t token;
+	bool is_early; /* it began before kith_checker_started() */
 	struct kith_check check;
 	ev_timer timeout;
 	ev_io io;                              /* EXEC: the output; fd -1: none */
@@ -81,7 +85,7 @@ struct kith_checker {
 	ev_signal child;
 	struct kith_http_checker *http; /* NULL: not needed yet */
 	uint64_t skips;
-	bool is_stopping;
+	bool is_started, is_stopping;
 };
 
 /* Starts the job's time-out from now. */
