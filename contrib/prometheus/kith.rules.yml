@@ -2,6 +2,7 @@
 #
 # Alerts for clusters of kith; kith-metrics(7) says what each means and what helps. The name of the cluster
 # comes from kith_node_info, so that one Prometheus watches several. Scrape with job_name: kith.
+# The rules avoid last_over_time(), because Debian 11's Prometheus 2.24 would refuse the whole file.
 groups:
   - name: kith
     rules:
@@ -97,7 +98,7 @@ groups:
       - alert: KithViewsDiffer
         # The second part serves a cluster that never rests: one host always lists more instances than another.
         expr: >
-          last_over_time(cluster:kith_view_digest:differs[5m]) == 1
+          (cluster:kith_view_digest:differs or min_over_time(cluster:kith_view_digest:differs[5m])) == 1
           or max by (cluster) (min_over_time(instance:kith_services:present[2m]) and instance:kith_services:present)
            > min by (cluster) (max_over_time(instance:kith_services:present[2m]) and instance:kith_services:present)
         for: 10m
@@ -164,7 +165,7 @@ groups:
         expr: >
           rate(kith_drops_total{reason="unknown_key"}[4m]) > 0
           unless on (instance) (kith_members_replaced
-            unless on (instance) last_over_time(kith_problems{code="unknown_key"}[4m]))
+            unless on (instance) max_over_time(kith_problems{code="unknown_key"}[4m]))
         for: 10m
         annotations:
           summary: "{{ $labels.instance }} receives packets with an unknown cluster key: kith status shows the sender"
@@ -201,7 +202,7 @@ groups:
 
       - alert: KithServiceDown
         # A deregistered instance has no series, as after the exit of kith run.
-        expr: (service:kith_service_up:sum or 0 * last_over_time(service:kith_service_up:established[1d])) == 0
+        expr: (service:kith_service_up:sum or 0 * max_over_time(service:kith_service_up:established[1d])) == 0
         for: 5m
         annotations:
           summary: "no instance of {{ $labels.service }} in {{ $labels.cluster }} is usable"
