@@ -354,6 +354,9 @@ def inherited_ticket():
 
 def deferred_start():
     """kith admit --reissue locks the directory while it changes it in the middle of a restart."""
+    if os.geteuid() != 0:
+        check("kithd waits for a command that holds its start back # SKIP only root sees its files", True)
+        return
     _, first = cluster()
     first.stop()
     gate = os.open(first.name, os.O_RDONLY)

@@ -47,7 +47,7 @@ for verb in revoke renew "renew --file"; do
 	try $verb e -a "$authority"
 	claim_exit "$verb takes no ticket's host for the log's host of that name" 1 "give the full id"
 done
-id=$(ask a --json why e | jq -r .member.id)
+id=$(ask a --json why e | python3 -c 'import json, sys; print(json.load(sys.stdin)["member"]["id"])')
 check "a ticket's host is converted" ask a -q renew "$id" -a "$authority"
 try revoke e -a "$authority"
 claim_exit "its former ticket, spare identity and unused renewer are listed" 0 \
