@@ -124,8 +124,7 @@ def open_breakers():
     for path in 5 * SOCKETS:
         kith("-s", path, "report", "web", "web", "fail").check_returncode()
     assert closed_breakers() == [False, False]
-    opened_s = int(time.time())
-    until(lambda: int(time.time()) > opened_s)  # a record's time has whole seconds
+    time.sleep(1)  # a record's time has whole seconds, and those of kithd begin slightly after the system's
 
 
 def a_new_process_has_closed_breakers(h):
