@@ -31,7 +31,11 @@ static int64_t now_ns(void)
 
 static double heap_bytes(void)
 {
+#if __GLIBC_MINOR__ >= 33
 	const struct mallinfo2 m = mallinfo2();
+#else
+	const struct mallinfo m = mallinfo();
+#endif
 
 	return (double)m.uordblks + (double)m.hblkhd;
 }

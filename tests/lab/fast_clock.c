@@ -110,9 +110,13 @@ static char exchange(int driver, int64_t number)
 
 static int64_t heap_bytes(void)
 {
+#if __GLIBC_MINOR__ >= 33
 	const struct mallinfo2 m = mallinfo2();
+#else
+	const struct mallinfo m = mallinfo();
+#endif
 
-	return (int64_t)(m.uordblks + m.hblkhd);
+	return (int64_t)m.uordblks + (int64_t)m.hblkhd;
 }
 
 int epoll_wait(int fd, struct epoll_event *events, int count, int timeout_ms)
