@@ -296,8 +296,10 @@ static kith_us silence_due(const struct kith_node *n, const struct kith_case *c)
 kith_us kith_timeout_due(const struct kith_node *n, const struct kith_case *c)
 {
 	/* A suspicion must reach its target, and the refutation must come back through other
-	 * members. */
-	const kith_us refutation_us = 4 * kith_rtt_expected_us(n, c->peer);
+	 * members. A witness has waited for that, and the round trip of a severely overloaded node
+	 * may be its own backlog. */
+	const kith_us refutation_us =
+		c->has_witness && kith_load_is_severe(n) ? 0 : 4 * kith_rtt_expected_us(n, c->peer);
 	kith_us due = KITH_NEVER;
 	uint8_t evidence, need;
 
@@ -324,10 +326,11 @@ kith_us kith_timeout_express_at(const struct kith_node *n, kith_us due)
 
 kith_us kith_timeout_final_at(const struct kith_node *n, const struct kith_case *c, kith_us due)
 {
-	/* On a slow path the round is longer, and starts that much earlier. */
-	const kith_us longer_us =
-		kith_us_max(0, EXPRESS_QUARTERS * 9 * kith_rtt_expected_us(n, c->peer) / 16 -
-				       quarters_us(n, EXPRESS_QUARTERS));
+	/* On a slow path the round is longer, and starts that much earlier. The rounds of a
+	 * severely overloaded node do not follow the path. */
+	const kith_us rtt_us = kith_load_is_severe(n) ? 0 : kith_rtt_expected_us(n, c->peer);
+	const kith_us longer_us = kith_us_max(0, EXPRESS_QUARTERS * 9 * rtt_us / 16 -
+							 quarters_us(n, EXPRESS_QUARTERS));
 	const kith_us latest_at = due - quarters_us(n, EXPRESS_QUARTERS) - longer_us;
 	/* If packets came only after that round, the local link was at fault. */
 	const bool is_fresh = kith_us_elapsed(c->looked_at, kith_us_max(due, n->now)) <=

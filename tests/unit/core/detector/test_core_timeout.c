@@ -55,6 +55,24 @@ static void a_slow_path_gets_time_to_refute_and_an_earlier_final_probe(void **st
 	fix_end(&s.f);
 }
 
+static void a_starved_node_trusts_its_round_trips_until_another_has_the_verdict(void **state)
+{
+	struct scene s;
+	struct kith_case *c = suspected(&s);
+
+	(void)state;
+	s.f.n->zones->list[0].rtts.mean = 5 * KITH_SECOND;
+	s.f.n->load.severe_until = KITH_NEVER;
+	assert_int_equal(timeout_ms(&s), 20000);
+	assert_int_equal(kith_timeout_final_at(s.f.n, c, s.f.now + 20 * KITH_SECOND),
+			 s.f.now + 19600 * KITH_MS);
+	c->has_witness = true;
+	assert_int_equal(timeout_ms(&s), 3000);
+	s.f.n->load.severe_until = 0;
+	assert_int_equal(timeout_ms(&s), 20000);
+	fix_end(&s.f);
+}
+
 static void members_follow_the_observers_later_under_loss(void **state)
 {
 	struct scene s;
@@ -146,6 +164,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(any_doubt_restores_the_long_timeout),
 		cmocka_unit_test(a_slow_path_gets_time_to_refute_and_an_earlier_final_probe),
+		cmocka_unit_test(
+			a_starved_node_trusts_its_round_trips_until_another_has_the_verdict),
 		cmocka_unit_test(members_follow_the_observers_later_under_loss),
 		cmocka_unit_test(only_a_signer_that_waited_ends_the_grace_period),
 		cmocka_unit_test(a_late_ack_clears_a_stall_and_an_older_one_does_not),
