@@ -40,7 +40,9 @@ example admit '; test $? = 3 && grep root@db-1 logins'
 
 : >none.conf
 kith -q admit web-1 | kith -q join - --first --state web-1 --config conf
-start web-1 -o dns.listen=127.0.0.1:0
+has_dns=yes
+"$kithd" -VV | grep -q '^no DNS' && has_dns=
+start web-1 ${has_dns:+-o dns.listen=127.0.0.1:0}
 kith -q admit db-1 --seed "$(addr web-1)" >db-1.join
 example join '--state db-1 --config conf'
 start db-1
@@ -53,7 +55,13 @@ done
 example register "--check-http http://$(addr db-1)/health"
 kith -q register web:8080 --tag v2 # nothing serves that URL
 kith -q register backup --check-ttl 1h
-for verb in wait services dns pick check drain undrain deregister; do
+if [ -n "$has_dns" ]; then
+	example dns
+else
+	echo dns >>tried
+	skip "the example of dns" "by design: this kithd is built without DNS"
+fi
+for verb in wait services pick check drain undrain deregister; do
 	example $verb
 done
 example leave "--socket $tmp/db-1.sock"
