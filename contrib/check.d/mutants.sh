@@ -25,14 +25,21 @@ fails_with_some_seed() { # SCENARIO...
 	return 1
 }
 
+# Each seed has the limit to itself, because all together exceed it on a slow processor.
+swarm_holds() {
+	for seed in $(seq 150); do
+		simulate swarm --clear --seed "$seed" || return 1
+	done
+}
+
 # catch NAME: the first that does not hold, beginning with the one in MUTANTS.md. Its name in $caught.
 catch() {
 	known=$(grep -F "| $1 |" "$top_srcdir/tests/sim/MUTANTS.md" | sed -n 's/.*| scenario \([a-z_]*\).*/\1/p')
 	known=$top_srcdir/tests/scenario/$known.scn
 	[ -f "$known" ] && fails_with_some_seed "$known" && return 0
 	fails_with_some_seed "$top_srcdir"/tests/scenario/*.scn && return 0
-	if ! simulate swarm --clear --count 150; then
-		caught="swarm seed $(sed -n 's/.*seed \([0-9]*\) (repeat.*/\1/p' "$build/out" | head -n 1)"
+	if ! swarm_holds; then
+		caught="swarm seed $seed"
 		return 0
 	fi
 	return 1
@@ -55,7 +62,7 @@ else
 	copy_tree mutants '-O1 -g'
 	build_copy "the copy" kith-sim || exit 99
 	# scenarios.sh shows the same of the scenarios, with these seeds and more.
-	check "without a fault the swarm catches nothing" simulate swarm --clear --count 150
+	check "without a fault the swarm catches nothing" swarm_holds
 	[ "${tap_failed:?}" -eq 0 ] || diag "$(sed -n '1p; $p' "$build/out")"
 fi
 
