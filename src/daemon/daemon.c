@@ -284,6 +284,7 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_dns_stop(&d->dns);
 	kith_rpc_free(&d->rpc);
 	kith_app_fini(&d->app);
+	kith_mem_free(&kith_alloc_libc, d->deferred_joins.members);
 	kith_offers_free(&d->offering.offers);
 	kith_own_addrs_clear(&d->own_addrs);
 	kith_switches_fini(&d->switches);

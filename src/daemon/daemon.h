@@ -88,6 +88,11 @@ struct kith_daemon {
 	struct kith_path_tests path_tests;
 	struct kith_dns_host *dns;            /* NULL: none */
 	struct kith_app app;
+	struct kith_deferred_joins { /* of members that were reported as failed on arrival */
+		struct kith_mid *members; /* owned */
+		uint32_t count, room;
+		uint64_t seen_changes; /* kith_view.changes at the last scan */
+	} deferred_joins;
 	struct kith_rpc *rpc;
 	struct kith_control *control;
 	struct kith_http_sockets http_sockets;
@@ -241,7 +246,10 @@ void kith_reload_seeds(struct kith_seeds_list *list, const struct kith_idfile *i
 
 /* events.c: whether an event of the node is about this host; and its log line. */
 bool kith_events_is_own(const struct kith_host *host, const struct kith_event *e);
-void kith_events_log(const struct kith_daemon *d, const struct kith_event *e);
+void kith_events_log(struct kith_daemon *d, const struct kith_event *e);
+/* Logs and records each deferred join whose member has turned out to be alive. The node has no event
+ * for that, because the member's status need not change. */
+void kith_events_release_joins(struct kith_daemon *d);
 
 /* rpchost.c: what the application asks of the daemon. */
 void kith_rpchost_fill(struct kith_daemon *d, struct kith_rpc_host *out);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "query/codec/apart.h"
 #include "query/codec/calls.h"
 #include "query/state/absence.h"
 #include "query/state/diagnosis.h"
+#include "query/state/history.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -262,8 +264,46 @@ static void log_event(const struct kith_daemon *d, const struct kith_event *e)
 	}
 }
 
-void kith_events_log(const struct kith_daemon *d, const struct kith_event *e)
+static void defer_join(struct kith_deferred_joins *joins, const struct kith_mid *mid)
 {
+	void *members = joins->members;
+
+	if (!kith_mem_grow(&kith_alloc_libc, &members, &joins->room, joins->count + 1, sizeof(*mid)))
+		return;
+	joins->members = members;
+	joins->members[joins->count++] = *mid;
+}
+
+void kith_events_release_joins(struct kith_daemon *d)
+{
+	struct kith_deferred_joins *joins = &d->deferred_joins;
+	struct kith_view view;
+	struct kith_member m;
+
+	if (joins->count == 0)
+		return;
+	kith_node_view(d->host.node, &view);
+	if (view.changes == joins->seen_changes)
+		return;
+	joins->seen_changes = view.changes;
+	for (uint32_t i = joins->count; i-- > 0;) {
+		const struct kith_event join = {.kind = KITH_EVENT_JOINED, .mid = joins->members[i]};
+
+		if (kith_absence_is_old_news(&d->app, &join))
+			continue;
+		joins->members[i] = joins->members[--joins->count];
+		if (kith_node_member(d->host.node, &join.mid, &m) == 0) {
+			log_event(d, &join);
+			kith_history_event(&d->app, &join);
+		}
+	}
+}
+
+void kith_events_log(struct kith_daemon *d, const struct kith_event *e)
+{
+	kith_events_release_joins(d); /* a member's join precedes its other lines */
 	if (!kith_absence_is_old_news(&d->app, e))
 		log_event(d, e);
+	else if (e->kind == KITH_EVENT_JOINED)
+		defer_join(&d->deferred_joins, &e->mid);
 }

@@ -96,6 +96,7 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_runtime_tick(&d->runtime);
 	kith_checker_turn(d->checker);
 	drain_node(d); /* the history gets an event before its consequences */
+	kith_events_release_joins(d);
 	update_isolation(d);
 	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());

@@ -179,6 +179,26 @@ def crashing_container():
     check("and logs that", until(lambda: "node.isolated" in first.log.read_text()))
 
 
+def reported_dead():
+    clock = Clock("all")
+    first = found(clock, "first")
+    first.start(options=QUICK)
+    paused, late = Host("paused", clock), Host("late", clock)
+    for host in paused, late:
+        host.install(first.kith("ticket").stdout, "-n", host.name)
+    paused.start(first, options=QUICK)
+    until(lambda: first.sees(paused))
+    paused.process.send_signal(signal.SIGSTOP)
+    until(lambda: first.sees(paused, "failed"))
+    late.start(first)
+    until(lambda: late.member("paused"))
+    paused.process.send_signal(signal.SIGCONT)
+    check("a newcomer logs the join of a member that was reported dead, once it answers",
+          until(lambda: re.search("member.joined.*node=paused", late.log.read_text())))
+    check("and its history has the join",
+          until(lambda: re.search("paused.*joined|joined.*paused", late.kith("history").stdout)))
+
+
 def readers():
     first = found(Clock("all"), "first")
     first.start()
@@ -243,4 +263,4 @@ def ending_ticket():
           not late.problems()["certificate_expires"]["note"], late.problems())
 
 
-run(each_absence, reinstalled, crashing_container, readers, history, ending_ticket)
+run(each_absence, reinstalled, crashing_container, reported_dead, readers, history, ending_ticket)
