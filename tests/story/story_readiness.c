@@ -59,8 +59,9 @@ static void stays_ready(struct cluster *c, uint32_t i, kith_us time_us)
 
 static void stays_unready(struct cluster *c, uint32_t i, kith_us time_us, const char *cause)
 {
-	assert_false(cluster_try_wait(c, time_us, is_ready, &i));
-	if (strstr(c->nodes[i].unready, cause) == NULL)
+	if (cluster_try_wait(c, time_us, is_ready, &i) || c->nodes[i].unready == NULL)
+		fail_msg("host %u is ready", i);
+	else if (strstr(c->nodes[i].unready, cause) == NULL)
 		fail_msg("the cause is '%s'", c->nodes[i].unready);
 }
 
