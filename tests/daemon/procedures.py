@@ -328,6 +328,8 @@ def absent_during_an_expulsion():
         until(lambda: any(a["retired"] for a in host.ask("authority", "list")["authorities"]))
         host.stop(signal.SIGTERM)
     web.kith("revoke", "b1", *NEW, code=6)  # stored, but c1 could be back behind a cut
+    # If the last digest of a peer differed, web waits a minute for the heir's delegations.
+    until(lambda: "member.revoked" in web.log.read_text(), within_s=90)
     revoked.launch()
     check("a delegate's host learns that the heir has revoked it", revoked.process.wait(30) == 78)
     web.kith("authority", "vouch", "site", "--name", "b*", "--expel", *NEW)
