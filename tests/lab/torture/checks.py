@@ -10,6 +10,7 @@ A daemon's `excuses` name what happened to it, and relax one check each:
     history    it stopped with a failed disk, or from a backup: its history may lack entries
     repeats    its handlers lost their positions: an event may run twice
     rewound    it was restored or cloned: kith status may have a note about that
+    old key    it missed a rotation: kith status may note the packets that it could not read at first
 """
 
 import base64
@@ -238,6 +239,7 @@ def nothing_warns(d, is_rotating):
             f"{d.name} started with {d.started_with} and has {d.settings}")
     asked_for = ["host_drained", "check_failing", "service_unavailable"]  # by drains and reports
     asked_for += ["rotation_unfinished"] * is_rotating
+    asked_for += ["unknown_key"] * ("old key" in d.excuses)
     for code in [*asked_for, *["duplicate_identity"] * ("rewound" in d.excuses and not has_rival(d))]:
         found.pop(code, None)
     require(not found, f"3 true: warning {min(found, default='')}", f"{d.name}: {found}")

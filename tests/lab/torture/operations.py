@@ -410,6 +410,9 @@ def rotate_key(c, d, _):
     """A fault may end the rotation at any step, and the rules must hold all the same."""
     done = calls.kith("-s", d.socket, "-j", "-t", "2s", "key", "rotate", *c.authority, cwd=c.top)
     c.is_rotating = done.returncode != 0
+    for other in c.daemons:
+        if not c.is_rotating and other.name in calls.parse(done.stdout)["absent"]:
+            other.excuses |= {"old key"}
     c.note(f"  {d.name} rotates the cluster key: {done.stdout}")
 
 
