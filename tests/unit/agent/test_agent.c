@@ -341,6 +341,8 @@ static void a_forked_worker_holds_neither_lock_nor_ports(void **state)
 /* Puts a socket of its own on every number, as a daemon might. Returns the step that failed. */
 static int run_with_reused_descriptors(void)
 {
+	/* A child cannot free its copy, so agents[0] keeps that reachable for valgrind. */
+	struct kith_agent *inherited = agents[0];
 	const struct kith_agent_event *e;
 	int pair[2];
 	char byte;
@@ -359,7 +361,7 @@ static int run_with_reused_descriptors(void)
 	    kith_agent_deregister(agents[0], "web") != KITH_ESTATE ||
 	    kith_agent_reload_keys(agents[0]) != KITH_ESTATE)
 		return 2;
-	kith_agent_close(&agents[0]);
+	kith_agent_close(&inherited);
 	return count_fds() == 256 && recv(pair[0], &byte, 1, MSG_DONTWAIT) < 0 ? 0 : 3;
 }
 
