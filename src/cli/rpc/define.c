@@ -156,37 +156,32 @@ const char *kith_define_id(const struct kith_args *a, const char *name)
 
 static const char *argument_of(const char *flag)
 {
-	for (const struct kith_field *f = kith_fields; f < kith_fields + KITH_FIELD_COUNT; f++) {
-		if (f->flag == NULL || f == &kith_fields[KITH_FIELD_PORT] || strcmp(f->flag, flag) != 0)
-			continue;
-		if (f->place != KITH_PLACE_KIND)
-			return f->arg;
-		return f->type == KITH_VALUE_DURATION ? "interval_ms" : "target";
-	}
+	for (const struct kith_field *f = kith_fields; f < kith_fields + KITH_FIELD_COUNT; f++)
+		if (f->flag != NULL && f != &kith_fields[KITH_FIELD_PORT] && strcmp(f->flag, flag) == 0)
+			return kith_field_argument(f);
 	return flag;
 }
 
 void kith_define_name_flags(struct kith_cli *c, const struct kith_args *a, const struct kith_flag *flags)
 {
-	char argument[32], problem[256], *message = c->failure.message;
-	unsigned count = 0;
+	char message[sizeof c->failure.message];
+	const char *problem = NULL;
 
-	if ((sscanf(message, "'%31[a-z_]' of a check %255[^\n]", argument, problem) != 2 &&
-	     sscanf(message, "'%31[a-z_]' %255[^\n]", argument, problem) != 2) ||
-	    strncmp(problem, "is not ", 7) == 0) /* such a message quotes a value */
-		return;
+	memcpy(message, c->failure.message, sizeof message);
 	for (const struct kith_flag *f = flags; f != NULL && f->name != NULL; f++) {
 		unsigned at = 0;
 		const char *value = kith_args_next(a, f->name, &at);
+		const char *found = kith_argument_problem(message, argument_of(f->name));
 
-		if (!kith_args_has(a, f->name) || strcmp(argument_of(f->name), argument) != 0)
+		if (!kith_args_has(a, f->name) || found == NULL)
 			continue;
-		if (count++ == 0)
-			*message = '\0';
-		(void)kith_cli_append(c, "%s--%s ", count > 1 ? "or " : "", f->name);
+		if (problem == NULL)
+			c->failure.message[0] = '\0';
+		(void)kith_cli_append(c, "%s--%s ", problem != NULL ? "or " : "", f->name);
 		if (value != NULL && kith_args_next(a, f->name, &at) == NULL)
 			(void)kith_cli_append(c, "'%.60s%s' ", value, strlen(value) > 60 ? "..." : "");
+		problem = found;
 	}
-	if (count > 0)
+	if (problem != NULL)
 		(void)kith_cli_append(c, "%s", problem);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/config/services.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,6 +58,29 @@ static const char *comment_hint(const struct kith_conf_service *s)
 	return hint;
 }
 
+/* Reports `why` with the setting in place of its argument. The value stays out of the log, because a
+ * URL or a header can hold a secret. */
+static void blame_setting(const struct kith_conf_service *s, struct kith_report *r, const char *why)
+{
+	const char *problem = why;
+	char names[96];
+	struct kith_text t;
+
+	kith_text_init(&t, names, sizeof names);
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++) {
+		const struct kith_field *f = &kith_fields[id];
+		const char *found = kith_argument_problem(why, kith_field_argument(f));
+
+		if (found == NULL || values_of(s, id) == 0)
+			continue;
+		kith_text_str(&t, problem != why ? "or " : "");
+		kith_text_str(&t, f->setting);
+		kith_text_str(&t, f->setting[strlen(f->setting) - 1] == '.' ? "* " : " ");
+		problem = found;
+	}
+	kith_conf_service_blame(s, r, "%s%s%s", names, problem, comment_hint(s));
+}
+
 /* Stores a clone, which is far smaller than a definition with room for all checks. */
 static int read_section(struct kith_definition **out, const struct kith_conf_service *s,
 			struct kith_report *r)
@@ -81,7 +105,7 @@ static int read_section(struct kith_definition **out, const struct kith_conf_ser
 		if (kith_tree_feed(tree, buf.p, buf.len) == 1) {
 			if (kith_definition_read_configured(kith_tree_root(tree), &d, why,
 							    sizeof why) != 0) {
-				kith_conf_service_blame(s, r, "%s%s", why, comment_hint(s));
+				blame_setting(s, r, why);
 				code = BAD;
 			} else {
 				*out = kith_definition_clone(&kith_alloc_libc, &d);

@@ -96,7 +96,7 @@ static void write_check(struct kith_writer *w, struct kith_field_source source,
 
 	kith_write_map(w);
 	kith_write_key_text(w, "kind", kith_fields[kind].arg);
-	write_field(w, source, kind, is_ttl ? "interval_ms" : "target");
+	write_field(w, source, kind, kith_field_argument(&kith_fields[kind]));
 	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++) {
 		const struct kith_field *f = &kith_fields[id];
 
@@ -140,4 +140,28 @@ const struct kith_field *kith_fields_unused(struct kith_field_source source)
 		if (!suits_all_kinds(source, id) && is_given(source, id) && !is_used(source, id))
 			return &kith_fields[id];
 	return NULL;
+}
+
+const char *kith_field_argument(const struct kith_field *f)
+{
+	if (f->place != KITH_PLACE_KIND)
+		return f->arg;
+	return f->type == KITH_VALUE_DURATION ? "interval_ms" : "target";
+}
+
+static const char *after(const char *text, const char *prefix)
+{
+	const size_t len = strlen(prefix);
+
+	return text != NULL && strncmp(text, prefix, len) == 0 ? text + len : NULL;
+}
+
+const char *kith_argument_problem(const char *message, const char *argument)
+{
+	const char *rest = after(after(after(message, "'"), argument), "' ");
+	const char *of_check = after(rest, "of a check ");
+
+	if (after(rest, "is not ") != NULL) /* such a message quotes a value */
+		return NULL;
+	return of_check != NULL ? of_check : rest;
 }

@@ -133,7 +133,7 @@ static void a_command_needs_leave(void **state)
 	tmpdir_write(&dir, "kith.conf", "[service.web]\ncheck.exec = true\n[service.x]\ncheck.tcp = x\n");
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 78);
-	assert_mistakes("kith.conf:4: service.x: 'target' of a check must be HOST:PORT, or a port\n");
+	assert_mistakes("kith.conf:4: service.x: check.tcp must be HOST:PORT, or a port\n");
 	kith_report_clear(&report);
 	kith_conf_free(&conf);
 	tmpdir_write(&dir, "kith.conf", "[service.web]\ncheck.exec = true\n");
@@ -141,6 +141,21 @@ static void a_command_needs_leave(void **state)
 	assert_int_equal(kith_services_read(&services, conf, &report), 78);
 	assert_mistakes("kith.conf:2: service.web: check.exec runs a command as kithd's user; allow that with "
 			"exec = yes in [checks]\n");
+}
+
+static void an_error_names_the_setting_and_no_secret(void **state)
+{
+	(void)state;
+	tmpdir_write(&dir, "kith.conf",
+		     "[service.a]\ncheck.http = http://a/\ncheck.header = Bearer secret\n"
+		     "[service.b]\ncheck.http = https://b/\ncheck.tls-name = b:443\n"
+		     "[service.c]\ncheck.http = http://c/\ncheck.tcp = c\n");
+	assert_int_equal(load(NULL), 0);
+	assert_int_equal(kith_services_read(&services, conf, &report), 78);
+	assert_mistakes("kith.conf:2: service.a: check.header must be strings like 'NAME: VALUE'\n"
+			"kith.conf:5: service.b: check.tls-name must be a host name or an address, "
+			"without a port\n"
+			"kith.conf:8: service.c: check.tcp or check.http must be HOST:PORT, or a port\n");
 }
 
 static void a_later_file_says_more(void **state)
@@ -280,6 +295,7 @@ int main(void)
 		TEST(sections_become_definitions),
 		TEST(a_section_has_its_checks),
 		TEST(a_command_needs_leave),
+		TEST(an_error_names_the_setting_and_no_secret),
 		TEST(a_later_file_says_more),
 		TEST(all_mistakes_at_once),
 		TEST(what_several_sections_tell),
