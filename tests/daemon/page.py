@@ -144,6 +144,13 @@ def lose_instances(browser, directory):
     browser.shows("a service without any instance leads",
                   r"/^\s*2 services have lost instances\s+queue: 1 of 1/.test(document.body.innerText)")
     kith("web-2", "deregister", "queue")
+    kith("web-2", "register", "cache", "--port", "82", "--check-ttl", "1h", "--fail-open")
+    browser.shows("so does one that stays in the answers only because it fails open",
+                  r"/^cache: .* fails open\s+web-2: critical/.test(by('lost').innerText)")
+    kith("web-1", "register", "cache", "--port", "82", "--fail-open")
+    browser.shows("until one instance passes", "by('lost').innerText.includes('cache: 1 of 2 instances out')")
+    kith("web-1", "deregister", "cache")
+    kith("web-2", "deregister", "cache")
     kith("web-2", "register", "web", "--port", "80")
     kith("web-1", "undrain", "web")
     browser.shows("the host's state returns with the instances",

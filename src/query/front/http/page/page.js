@@ -260,13 +260,23 @@ const problem = p => make("li", {class: p.note ? "wait" : "warn"},
 
 const share = c => c.usable === c.instances ? "passing" : c.usable ? "warning" : "critical";
 
+/* Returns the worst first. A service that fails open counts critical instances as usable, but has lost all. */
+async function askLost(counts) {
+	const {services} = counts.length === 0 ? {services: []}
+		: await ask("services", {limit: LIMIT, filter: "state=critical meta.kith-fail-open=true"});
+	const open = new Set(services.filter(s => s.usable).map(s => s.name));
+	return counts.map(c => open.has(c.name) ? {...c, usable: 0, failsOpen: true} : c)
+		.filter(c => c.usable < c.instances).sort((a, b) => a.usable / a.instances - b.usable / b.instances);
+}
+
 /* Lists the worst services, each with its hosts by cause. */
 async function drawLost(lost) {
 	const worst = await Promise.all(lost.slice(0, LOST).map(async c => {
 		const {services} = await ask("services", {name: c.name, filter: "state!=passing state!=warning"});
-		const causes = groups(services.filter(s => !s.usable),
+		const causes = groups(services.filter(s => !s.usable || c.failsOpen),
 			s => REASONS[s.reason] || s.reason + (s.note && ` (${s.note})`));
-		return {c, lines: [`${c.name}: ${part(c.instances - c.usable, c.instances, "instance")} out`,
+		return {c, lines: [c.failsOpen ? `${c.name}: no instance passes, so it fails open`
+			: `${c.name}: ${part(c.instances - c.usable, c.instances, "instance")} out`,
 			...some([...causes].map(([cause, its]) =>
 				`${some([...new Set(its.map(s => s.node))], CAUSES).join(", ")}: ${cause}`), CAUSES)]};
 	}));
@@ -447,8 +457,7 @@ async function look() {
 	if (chosen === status.self.name)
 		chosen = null;
 	const services = status.sync.ready ? await ask("counts") : {counts: [], total: 0};
-	const lost = services.counts.filter(c => c.usable < c.instances)
-		.sort((a, b) => a.usable / a.instances - b.usable / b.instances);
+	const lost = await askLost(services.counts);
 	drawStatus(status, lost);
 	await drawLost(lost);
 	await drawServices(services);
