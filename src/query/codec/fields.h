@@ -148,7 +148,7 @@ bool kith_fields_have_check(struct kith_field_source source);
 const struct kith_field *kith_fields_unused(struct kith_field_source source);
 /* Returns the argument that carries the field's value. */
 const char *kith_field_argument(const struct kith_field *f);
-/* If the error `message` begins by naming `argument`, returns the rest of it, and otherwise NULL. */
+/* If the error `message` begins by naming `argument`, returns the rest, otherwise NULL. */
 const char *kith_argument_problem(const char *message, const char *argument);
 
 #endif
