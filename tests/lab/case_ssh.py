@@ -214,8 +214,12 @@ def shared_with_ssh():
     expect("but kith uses the user's", "ssh shared true && mv /lab/key /lab/away && "
            "kith members --via shared; mv /lab/away /lab/key; ssh -O exit shared", 0, "here")
     for host in ("jumped", "proxied"):
-        expect(f"no time limit ends the prompt of a {host} login",
-               f"kith members --via {host} && ! grep Timeout calls", 0, "here")
+        expect(f"a {host} login has a time limit if nobody can be prompted",
+               f"kith members --via {host} && grep Timeout=30 calls", 0, "here")
+    in_terminal = "python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])'"
+    for prefix in (in_terminal, "DISPLAY=:99", "SSH_ASKPASS_REQUIRE=force"):
+        expect(f"no time limit ends a jump host's prompt under {prefix}",
+               f"FAULT='exit 255' {prefix} kith --via jumped; grep -v Timeout calls", 0, "kith remote")
 
 
 def via():

@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -21,7 +22,8 @@
 enum { SSH_FAILED = 255, POLL_MS = 10, EXIT_WAIT_MS = 500, WORDS_MAX = 14, SETTINGS_MAX = 32768 };
 /* A session can start late, because pam_systemd waits up to 25 seconds for logind. */
 enum { GREETING_WAIT_MS = 30000, GREETING_USUAL_MS = 2000 };
-enum { LOGIN_MS = 10000 }; /* enough for a login without a prompt */
+enum { LOGIN_MS = 10000 };	 /* enough for a login without a prompt */
+enum { PROXY_LOGIN_MS = 30000 }; /* a proxy may first have to open a tunnel */
 
 /* --- running ssh --- */
 
@@ -136,6 +138,40 @@ static void add_output(struct kith_ssh *s, char byte)
 	s->output[len + 1] = '\0';
 }
 
+static bool is_set(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	return value != NULL && *value != '\0';
+}
+
+/* ssh prompts on the controlling terminal, or through the program of SSH_ASKPASS; see ssh(1). */
+static bool can_prompt(void)
+{
+	const char *askpass = getenv("SSH_ASKPASS_REQUIRE");
+	const int terminal = open("/dev/tty", O_RDWR | O_NONBLOCK | O_CLOEXEC);
+
+	if (terminal >= 0) {
+		close(terminal);
+		return true;
+	}
+	if (askpass != NULL && strcasecmp(askpass, "never") == 0)
+		return false;
+	return is_set("DISPLAY") || is_set("WAYLAND_DISPLAY") ||
+	       (askpass != NULL && strcasecmp(askpass, "force") == 0);
+}
+
+/* Returns ssh's ConnectTimeout, or 0 to leave that setting alone. */
+static int64_t connect_timeout_ms(const struct kith_cli *c, const char *settings)
+{
+	if (strstr(settings, "\nconnecttimeout none\n") == NULL)
+		return 0;
+	if (strstr(settings, "\nproxyjump ") == NULL && strstr(settings, "\nproxycommand ") == NULL)
+		return c->timeout_given ? c->timeout_ms : LOGIN_MS;
+	/* The limit includes the time at a jump host's prompt. --timeout ends the login anyway. */
+	return c->timeout_given || can_prompt() ? 0 : PROXY_LOGIN_MS;
+}
+
 /* An option would override the user's configuration, and an older ssh refuses a newer option. So
  * each is given only if `ssh -G`, which connects nowhere, prints the line that calls for it. */
 static void choose_options(const struct kith_cli *c, struct kith_ssh *s, int64_t deadline_ms)
@@ -155,6 +191,7 @@ static void choose_options(const struct kith_cli *c, struct kith_ssh *s, int64_t
 	const int fd = start(s, (const char *const[]){"-G", "--", s->login, NULL}, true);
 	char settings[SETTINGS_MAX] = "";
 	size_t len = 0, more, count = 0;
+	int64_t connect_ms;
 
 	shutdown(fd, SHUT_WR);
 	while ((more = read_until(fd, settings + len, sizeof(settings) - 1 - len, deadline_ms)) > 0)
@@ -164,12 +201,11 @@ static void choose_options(const struct kith_cli *c, struct kith_ssh *s, int64_t
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
 		if (all[i].option != NULL && strstr(settings, all[i].line) != NULL)
 			s->options[count++] = all[i].option;
-	/* ConnectTimeout would also count the time at a jump host's prompt. */
-	if (strstr(settings, "\nconnecttimeout none\n") == NULL ||
-	    strstr(settings, "\nproxyjump ") != NULL || strstr(settings, "\nproxycommand ") != NULL)
+	connect_ms = connect_timeout_ms(c, settings);
+	if (connect_ms == 0)
 		return;
 	snprintf(s->connect_option, sizeof(s->connect_option), "-oConnectTimeout=%lld",
-		 (long long)((c->timeout_given ? c->timeout_ms : LOGIN_MS) + 999) / 1000);
+		 (long long)(connect_ms + 999) / 1000);
 	s->options[count] = s->connect_option;
 }
 
