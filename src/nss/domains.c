@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -35,11 +36,6 @@ static bool lists(const char *path, const char *name, bool needs_root)
 	return kith_nss_is_listed(name, domains);
 }
 
-bool kith_nss_file_lists(const char *path, const char *name)
-{
-	return lists(path, name, false);
-}
-
 bool kith_nss_root_lists(const char *name)
 {
 	return lists(kith_nss_root_list_path(), name, true);
@@ -50,4 +46,31 @@ const char *kith_nss_root_list_path(void)
 	const char *path = secure_getenv("KITH_NSS_DOMAINS");
 
 	return path != NULL ? path : KITH_CONFIG_DIR "/nss-domains";
+}
+
+struct sockaddr_un kith_nss_socket(void)
+{
+	struct sockaddr_un a = {.sun_family = AF_UNIX, .sun_path = KITH_RUN_DIR "/dns.sock"};
+	const char *path = secure_getenv("KITH_DNS_SOCKET");
+
+	if (path != NULL && strlen(path) < sizeof(a.sun_path))
+		memcpy(a.sun_path, path, strlen(path) + 1);
+	return a;
+}
+
+/* kithd lists its domains in a file beside the socket, so that no foreign name waits for kithd.
+ * Most names lack a keyword, and cost no system call at all. */
+bool kith_nss_takes(const char *name)
+{
+	static const char suffix[] = ".domains";
+	struct sockaddr_un a;
+	char path[sizeof(a.sun_path) + sizeof(suffix)];
+
+	if (kith_nss_is_ours(name))
+		return true;
+	if (kith_nss_keyword_end(name) == 0)
+		return false;
+	a = kith_nss_socket();
+	memcpy(stpcpy(path, a.sun_path), suffix, sizeof(suffix));
+	return (kith_nss_is_private(name) && lists(path, name, false)) || kith_nss_root_lists(name);
 }

@@ -7,11 +7,14 @@
 #define KITH_NSS_DOMAINS_H
 
 #include <stdbool.h>
+#include <sys/un.h>
 
+/* Returns the address of kithd's DNS socket. */
+struct sockaddr_un kith_nss_socket(void);
+/* Returns whether the module asks kithd for the name. */
+bool kith_nss_takes(const char *name);
 /* Returns whether the name is below a domain that the public DNS does not delegate. */
 bool kith_nss_is_private(const char *name);
-/* Returns whether the list at `path`, whoever owns it, covers the name. */
-bool kith_nss_file_lists(const char *path, const char *name);
 /* Returns whether root's list covers the name. Only root may be able to write that file. */
 bool kith_nss_root_lists(const char *name);
 const char *kith_nss_root_list_path(void);

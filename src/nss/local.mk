@@ -4,7 +4,8 @@
 # shows nothing but what glibc calls.
 
 noinst_LTLIBRARIES += libkith_nss.la
-libkith_nss_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE -DKITH_CONFIG_DIR='"$(sysconfdir)/kith"'
+libkith_nss_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE -DKITH_CONFIG_DIR='"$(sysconfdir)/kith"' \
+	-DKITH_RUN_DIR='"$(runstatedir)/kith"'
 libkith_nss_la_SOURCES = \
 	%D%/domains.c \
 	%D%/domains.h \
@@ -13,7 +14,7 @@ libkith_nss_la_SOURCES = \
 
 if HAVE_NSS
 lib_LTLIBRARIES += libnss_kith.la
-libnss_kith_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE -DKITH_RUN_DIR='"$(runstatedir)/kith"'
+libnss_kith_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
 libnss_kith_la_SOURCES = %D%/nss.c
 libnss_kith_la_LIBADD = libkith_nss.la
 libnss_kith_la_LDFLAGS = $(lib_ldflags) -module -shared -avoid-version -shrext .so.2

@@ -47,37 +47,10 @@ static int64_t now_ms(void)
 	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
-static struct sockaddr_un dns_socket(void)
-{
-	struct sockaddr_un a = {.sun_family = AF_UNIX, .sun_path = KITH_RUN_DIR "/dns.sock"};
-	const char *path = secure_getenv("KITH_DNS_SOCKET");
-
-	if (path != NULL && strlen(path) < sizeof(a.sun_path))
-		memcpy(a.sun_path, path, strlen(path) + 1);
-	return a;
-}
-
-/* kithd lists its domains in a file beside the socket, so that no foreign name waits for kithd. Most
- * names lack a keyword, and cost no system call at all. */
-static bool is_cluster_name(const char *name)
-{
-	static const char suffix[] = ".domains";
-	struct sockaddr_un a;
-	char path[sizeof(a.sun_path) + sizeof(suffix)];
-
-	if (kith_nss_is_ours(name))
-		return true;
-	if (kith_nss_keyword_end(name) == 0)
-		return false;
-	a = dns_socket();
-	memcpy(stpcpy(path, a.sun_path), suffix, sizeof(suffix));
-	return (kith_nss_is_private(name) && kith_nss_file_lists(path, name)) || kith_nss_root_lists(name);
-}
-
 static int dial(void)
 {
 	const struct timeval patience = {.tv_sec = PATIENCE_MS / 1000};
-	const struct sockaddr_un to = dns_socket();
+	const struct sockaddr_un to = kith_nss_socket();
 	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
@@ -225,7 +198,7 @@ EXPORTED enum nss_status _nss_kith_gethostbyname4_r(const char *name, struct gai
 	enum nss_status status;
 	char *copy;
 
-	if (!is_cluster_name(name))
+	if (!kith_nss_takes(name))
 		return not_ours(error, h_error);
 	status = ask(name, 16, &six);
 	if (status == NSS_STATUS_SUCCESS || status == NSS_STATUS_NOTFOUND)
@@ -260,7 +233,7 @@ EXPORTED enum nss_status _nss_kith_gethostbyname3_r(const char *name, int family
 	enum nss_status status;
 	char **list;
 
-	if ((family != AF_INET && family != AF_INET6) || !is_cluster_name(name))
+	if ((family != AF_INET && family != AF_INET6) || !kith_nss_takes(name))
 		return not_ours(error, h_error);
 	status = ask(name, addr_len, &addrs);
 	if (addrs.count == 0)

@@ -57,7 +57,7 @@ doors_of() {
 	seal | core) echo kith/kith.h kith/trust.h ;;
 	lib | query | host | agent) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
-	# nss/domains.h: it reports the domains that libnss_kith refuses, by the module's own rules.
+	# nss/domains.h: it finds the names that libnss_kith takes or refuses, by the module's own rules.
 	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h ;;
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
 	# wire/envelope.h: an insider withholds the events of others.

@@ -74,6 +74,11 @@ static bool uses_module(void)
 	return is_used;
 }
 
+bool kith_dns_domains_take(const char *name)
+{
+	return kith_nss_takes(name) && uses_module();
+}
+
 bool kith_dns_domains_refused(const struct kith_conf *c, struct kith_dns_domains_notice *notice)
 {
 	if (kith_conf_count(c, KITH_OPTION_DNS_LISTEN) == 0)

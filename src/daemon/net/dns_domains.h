@@ -13,6 +13,8 @@
 /* Replaces the file, or logs why it cannot. */
 void kith_dns_domains_write(const char *socket, const struct kith_conf *c, struct kith_log *log);
 void kith_dns_domains_remove(const char *socket);
+/* Returns true if this host uses libnss_kith, and the module takes the name. Thread-safe. */
+bool kith_dns_domains_take(const char *name);
 
 struct kith_dns_domains_notice {
 	char text[384], hint[640];
