@@ -28,6 +28,7 @@ static void end_lookup(struct kith_agent *a, uint64_t ticket, const struct kith_
 
 static void start_lookup(void *ctx, const char *host, uint16_t port, uint64_t ticket)
 {
+	const struct kith_lookup_query query = {.host = host, .port = port};
 	struct kith_agent *a = ctx;
 	int error;
 
@@ -35,7 +36,7 @@ static void start_lookup(void *ctx, const char *host, uint16_t port, uint64_t ti
 		end_lookup(a, ticket, NULL, 0, "an agent reads no SRV records; use a host name");
 		return;
 	}
-	error = kith_lookup_start(a->lookup_fds[1], kith_lookup_host, host, port, ticket);
+	error = kith_lookup_start(a->lookup_fds[1], kith_lookup_host, query, ticket);
 	if (error != 0)
 		end_lookup(a, ticket, NULL, 0, strerror(error));
 }

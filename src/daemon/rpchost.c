@@ -27,8 +27,14 @@ static void resolve(void *ctx, struct kith_rpc_time t, uint64_t ticket, const ch
 	else if (*seed.host == '\0')
 		kith_join_resolved(&d->app, ticket, &seed.addr, 1, "");
 	else {
+		/* A dead name must be reported as such before the join's wait is over. */
+		const struct kith_resolver_question question = {
+			.host = seed.host, .port = seed.port, .is_seed = true,
+			.patience_s = .95 * KITH_RPC_JOIN_WAIT / KITH_SECOND,
+			.on_resolved = on_resolved, .ctx = d, .ticket = ticket};
+
 		kith_seeder_follow(d->seeder, text);
-		kith_resolver_ask(d->resolver, seed.host, seed.port, on_resolved, d, ticket);
+		kith_resolver_submit(d->resolver, &question);
 	}
 }
 

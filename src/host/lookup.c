@@ -14,7 +14,7 @@
 
 struct lookup {
 	int fd; /* owned */
-	uint16_t port;
+	struct kith_lookup_query query;
 	kith_find_f *find;
 	struct kith_lookup_answer answer;
 	char host[];
@@ -34,7 +34,7 @@ void kith_lookup_add(struct kith_lookup_answer *answer, struct kith_addr addr)
 {
 	size_t at;
 
-	if (!kith_addr_is_usable(&addr))
+	if (!kith_addr_is_usable(&addr) || kith_addr_is_among(&addr, answer->addrs, answer->count))
 		return;
 	at = kith_lookup_slot(answer->found++, KITH_RESOLVED_MAX);
 	if (at < KITH_RESOLVED_MAX)
@@ -64,21 +64,22 @@ static void add_family(struct kith_lookup_answer *answer, const struct addrinfo 
 	}
 }
 
-void kith_lookup_host(const char *host, uint16_t port, struct kith_lookup_answer *answer)
+void kith_lookup_host(struct kith_lookup_query query, struct kith_lookup_answer *answer)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *list;
 	int error;
 
 	errno = 0;
-	error = getaddrinfo(host, NULL, &hints, &list);
+	error = getaddrinfo(query.host, NULL, &hints, &list);
 	if (error != 0) {
 		answer->is_shortage = error == EAI_MEMORY || errno == EMFILE || errno == ENFILE;
+		answer->is_incomplete = error == EAI_AGAIN;
 		kith_lookup_explain(answer, gai_strerror(error));
 		return;
 	}
-	add_family(answer, list, AF_INET, port);
-	add_family(answer, list, AF_INET6, port);
+	add_family(answer, list, AF_INET, query.port);
+	add_family(answer, list, AF_INET6, query.port);
 	freeaddrinfo(list);
 	if (answer->count == 0)
 		kith_lookup_explain(answer, "the name has no usable address");
@@ -88,25 +89,25 @@ static void *run(void *ctx)
 {
 	struct lookup *l = ctx;
 
-	l->find(l->host, l->port, &l->answer);
+	l->find(l->query, &l->answer);
 	(void)send(l->fd, &l->answer, sizeof l->answer, MSG_NOSIGNAL);
 	close(l->fd);
 	free(l);
 	return NULL;
 }
 
-int kith_lookup_start(int fd, kith_find_f *find, const char *host, uint16_t port, uint64_t ticket)
+int kith_lookup_start(int fd, kith_find_f *find, struct kith_lookup_query query, uint64_t ticket)
 {
-	const size_t size = strlen(host) + 1;
+	const size_t size = strlen(query.host) + 1;
 	struct lookup *l = calloc(1, sizeof *l + size);
 	pthread_t thread;
 	int error = EMFILE;
 
 	if (l == NULL)
 		return ENOMEM;
-	memcpy(l->host, host, size);
+	l->query = query;
+	l->query.host = memcpy(l->host, query.host, size);
 	l->find = find;
-	l->port = port;
 	l->answer.ticket = ticket;
 	l->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
 	if (l->fd >= 0)

@@ -10,17 +10,24 @@
 
 #include "host/seeds.h"
 
+struct kith_lookup_query {
+	const char *host;
+	uint16_t port;
+	unsigned flags; /* for the caller's own kith_find_f */
+};
+
 struct kith_lookup_answer {
 	uint64_t ticket;
 	size_t count;
 	size_t found; /* addrs is a random sample of a longer answer */
 	struct kith_addr addrs[KITH_RESOLVED_MAX];
-	char why[128];	  /* if count is 0 */
-	bool is_shortage; /* of descriptors or memory, so the name may well exist */
+	char why[128];	    /* if count is 0 */
+	bool is_shortage;   /* of descriptors or memory, so the name may well exist */
+	bool is_incomplete; /* a source was silent, or failed for the moment */
 };
 
 /* Fills in the answer. It runs in the lookup's thread, and may block. */
-typedef void kith_find_f(const char *host, uint16_t port, struct kith_lookup_answer *answer);
+typedef void kith_find_f(struct kith_lookup_query query, struct kith_lookup_answer *answer);
 
 /* Finds the usable addresses of a host name. IPv4 comes first unless the answer is a sample. */
 kith_find_f kith_lookup_host;
@@ -30,6 +37,6 @@ void kith_lookup_add(struct kith_lookup_answer *answer, struct kith_addr addr);
 void kith_lookup_explain(struct kith_lookup_answer *answer, const char *why);
 
 /* Starts a lookup that answers through a copy of fd. Returns 0 or an errno value. */
-int kith_lookup_start(int fd, kith_find_f *find, const char *host, uint16_t port, uint64_t ticket);
+int kith_lookup_start(int fd, kith_find_f *find, struct kith_lookup_query query, uint64_t ticket);
 
 #endif

@@ -36,6 +36,7 @@ MANUAL = pathlib.Path(os.environ["top_srcdir"], "man/kith-dns.7").read_text()
 # Each way is a line of nsswitch.conf and a name server.
 DIRECT = ("hosts: dns", "10.9.0.1")
 PLAIN = ("hosts: files dns", "127.0.0.1")
+RELAYED = ("hosts: files dns", "127.0.0.10")
 NSS = (re.search("^hosts:.*", MANUAL, re.M)[0], "127.0.0.1")
 WAYS = [DIRECT, NSS] if HAS_NSS else [DIRECT]
 # Without this flag, glibc before 2.33 keeps the first source that it has asked for IPv4 addresses.
@@ -69,6 +70,8 @@ class World:
                  "--host-record=db.test,slow.test,192.0.2.1,2001:db8::1",
                  "--host-record=pool.test,192.0.2.2", "--host-record=pool.test,192.0.2.3",
                  "--host-record=seed.test,127.0.0.7", "--host-record=seed.test.svc.test,127.0.0.8",
+                 "--host-record=seeds.service.kith.internal,127.0.0.9", "--host-record=six.test,::1",
+                 "--local=/node.kith.internal/",
                  "--listen-address=fe80::53", "--server=/dead.test/10.9.0.66",
                  *(f"--host-record=t{i}.test,127.0.1.{i}" for i in range(1, 13)),
                  *(f"--srv-host=_many._udp.test,t{i}.test,1" for i in range(1, 13)),
@@ -115,9 +118,13 @@ class World:
         self.use(way)
         self.kithd.restart(**environment)
 
-    def check_tcp(self, name, target):
+    def check_tcp(self, name, target, timeout="4s"):
         self.kith("register", f"{name}:80", "--check-tcp", target, "--check-interval", "1s",
-                  "--check-timeout", "4s")
+                  "--check-timeout", timeout)
+
+    def join(self, *seeds):
+        """Returns the last address that kithd has tried for each seed."""
+        return [seed["addr"] for seed in json.loads(self.kith("join", *seeds, "--json", code=6))["seeds"]]
 
     def threads(self):
         return len(os.listdir(f"/proc/{self.kithd.process.pid}/task"))
@@ -151,6 +158,31 @@ def paused(process):
         yield
     finally:
         process.send_signal(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def relay(delay_s):
+    """Runs a name server in front of dnsmasq. If delay_s(query) is None, the query is lost."""
+    def serve():
+        while (received := server.recvfrom(512))[0]:
+            query, client = received
+            if (wait_s := delay_s(query)) is not None:
+                upstream.sendto(query, ("127.0.0.1", 53))
+                timers.append(threading.Timer(wait_s, server.sendto, [upstream.recv(512), client]))
+                timers[-1].start()
+
+    timers, thread = [], threading.Thread(target=serve)
+    with socket.socket(type=socket.SOCK_DGRAM) as server, socket.socket(type=socket.SOCK_DGRAM) as upstream:
+        server.bind((RELAYED[1], 53))
+        server.settimeout(None)
+        thread.start()
+        try:
+            yield
+        finally:
+            upstream.sendto(b"", (RELAYED[1], 53))
+            thread.join()
+            for timer in timers:
+                timer.cancel()
 
 
 def look_up(service, family=AF_UNSPEC):
@@ -347,9 +379,10 @@ def a_silent_first_name_server_fails_no_check(w):
 
 def dead_names_end_before_a_join_does(w):
     w.restart(PLAIN)
-    dead, some = json.loads(w.kith("join", "x.dead.test", "_some._udp.test", "--json", code=6))["seeds"]
-    assert (dead["result"], some["addr"]) == ("unresolved", "127.0.0.7:2"), (dead, some)
-    w.kith("join", "y.dead.test", "z.dead.test", code=6)  # these threads reuse the earlier stacks
+    assert w.join("_some._udp.test") == ["127.0.0.7:2"]
+    if "--long" in sys.argv:  # these threads reuse the earlier stacks
+        seeds = json.loads(w.kith("join", "y.dead.test", "z.dead.test", "--json", code=6))["seeds"]
+        assert [seed["result"] for seed in seeds] == ["unresolved"] * 2, seeds
 
 
 def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
@@ -376,22 +409,58 @@ def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
     w.kith("deregister", "outer")
 
 
+def a_seed_in_the_cluster_domain_comes_from_the_name_server(w):
+    w.restart(NSS)
+    assert w.join("seeds.service.kith.internal:1") == ["127.0.0.9:1"]
+    w.register("seeds", "10.9.0.1")
+    assert w.join("seeds.service.kith.internal:2") == ["127.0.0.9:2"], "the local instance hides the others"
+
+
+def nsswitch_hides_no_name_of_the_name_server(w):
+    w.restart(("hosts: files [NOTFOUND=return] dns", "127.0.0.1\nsearch test"))
+    tried = w.join("seed:1", "six.test:1", "_kith._udp.seeds.svc")
+    assert tried == ["127.0.0.7:1", "[::1]:1", "127.0.0.7:1"], tried
+    w.check_tcp("hidden", "self.test:53")
+    w.kith("wait", "service hidden>=1")
+    w.kith("deregister", "hidden")
+
+
 def a_slow_answer_counts_after_fast_ones(w):
     """Some resolver libraries shorten their timeout to fit the earlier answers."""
-    def serve():
-        while True:
-            query, client = server.recvfrom(512)
-            upstream.sendto(query, ("127.0.0.1", 53))
-            threading.Timer(1.2 * (b"slow" in query), server.sendto, [upstream.recv(512), client]).start()
+    with relay(lambda query: 4.5 * bool(re.search(b"slow|self|seed.test", query))):
+        w.restart(RELAYED)
+        for name in "t1", "t2", "t3":
+            w.register(f"at-{name}", f"{name}.test")
+            until(lambda: has_address(send_query(w.kithd.connect("dns"), f"at-{name}")))
+        w.register("at-slow", "slow.test")
+        w.check_tcp("late", "self.test:53", timeout="10s")
+        with send_query(w.kithd.connect("dns"), "at-slow"):
+            assert w.join("seed.test:2", "_kith._udp.seeds.svc.test") == ["127.0.0.7:2", "127.0.0.7:1"]
+        until(lambda: has_address(send_query(w.kithd.connect("dns"), "at-slow")))
+        w.kith("wait", "service late>=1")
+    w.kith("deregister", "late")
 
-    server, upstream = (socket.socket(type=socket.SOCK_DGRAM) for _ in range(2))
-    server.bind(("127.0.0.10", 53))
-    server.settimeout(None)
-    threading.Thread(target=serve, daemon=True).start()
-    w.restart(("hosts: files dns", "127.0.0.10"))
-    for name in "t1", "t2", "t3", "slow":
-        w.register(f"at-{name}", f"{name}.test")
-        until(lambda: has_address(send_query(w.kithd.connect("dns"), f"at-{name}")))
+
+def a_lost_packet_holds_up_no_later_run_of_a_check(w):
+    """The first lookup's repeats are lost too, so only a new lookup can succeed before it ends."""
+    def delay_s(query):
+        if b"self" in query and (not lost or query in lost):
+            lost.append(query)
+            return None
+        return 0
+
+    lost = []
+    with relay(delay_s), http.server.HTTPServer(("10.9.0.1", 8083), Healthy) as server:
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        w.restart(RELAYED)
+        for kind, target in ("tcp", "self.test:8083"), ("http", "http://self.test:8083/"):
+            lost.clear()
+            w.kith("register", f"lossy{kind}:80", f"--check-{kind}", target, "--check-interval", "200ms",
+                   "--check-timeout", "200ms")
+            w.kith("wait", f"service lossy{kind}>=1")
+            assert len(lost) == 1, f"the {kind} check waited for the C library to repeat the query"
+            w.kith("deregister", f"lossy{kind}")
+        server.shutdown()
 
 
 def hung_lookups_fail_no_other_http_check(w):
@@ -419,7 +488,7 @@ def hung_lookups_delay_no_other_name_and_no_stop(w):
     w.check_tcp("sound", "self.test:53")
     w.kith("wait", "service sound>=1")
     until(lambda: w.kith("services", "--all", "--plain").count("no connection within 4") == 40)
-    until(lambda: w.threads() == idle + 20)
+    until(lambda: w.threads() == idle + 40)  # two for each name
     if "--long" in sys.argv:
         said = subprocess.getoutput(f"{BUILD}/kith --socket {w.home}/kithd.sock join hung0 --timeout 50s")
         assert "resolver does not answer" in said, said
@@ -466,6 +535,8 @@ def main():
              a_link_local_name_server_answers, long_answers_are_sampled, localhost_needs_no_hosts_file,
              a_silent_first_name_server_fails_no_check, dead_names_end_before_a_join_does,
              *[seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd] * HAS_NSS,
+             *[a_seed_in_the_cluster_domain_comes_from_the_name_server] * HAS_NSS,
+             nsswitch_hides_no_name_of_the_name_server, a_lost_packet_holds_up_no_later_run_of_a_check,
              a_slow_answer_counts_after_fast_ones, *[hung_lookups_fail_no_other_http_check] * IS_GLIBC,
              *[hung_lookups_delay_no_other_name_and_no_stop] * IS_GLIBC])
     elif re.search(b"no (DNS|HTTP)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):

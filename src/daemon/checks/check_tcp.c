@@ -170,10 +170,15 @@ static void start(struct kith_job *job)
 		job->addr_count = 1;
 		dial_next(job);
 	} else {
+		/* The resolver's error explains more than the check's time-out would. */
+		const struct kith_resolver_question question = {
+			.host = host, .port = (uint16_t)strtoul(colon + 1, NULL, 10),
+			.patience_s = .95 * job->check.timeout_ms / 1e3,
+			.on_resolved = on_resolved, .ctx = job->checker, .ticket = job->token};
+
 		memcpy(host, target, (size_t)(colon - target));
 		host[colon - target] = '\0';
-		kith_resolver_ask(job->checker->resolver, host, (uint16_t)strtoul(colon + 1, NULL, 10),
-				  on_resolved, job->checker, job->token);
+		kith_resolver_submit(job->checker->resolver, &question);
 	}
 }
 

@@ -103,11 +103,18 @@ static void on_resolved(void *ctx, uint64_t index, const struct kith_addr *addrs
 static void ask_system(const struct entry *e)
 {
 	struct kith_dns_cache *cache = e->cache;
+	const struct kith_resolver_question question = {.host = e->name,
+							.port = ANY_PORT,
+							.patience_s =
+								(double)refresh_after / KITH_SECOND,
+							.on_resolved = on_resolved,
+							.ctx = cache,
+							.ticket = e->index};
 
 	if (cache->resolver == NULL)
 		cache->resolver = kith_resolver_new(cache->loop);
 	if (cache->resolver != NULL)
-		kith_resolver_ask(cache->resolver, e->name, ANY_PORT, on_resolved, cache, e->index);
+		kith_resolver_submit(cache->resolver, &question);
 	else
 		on_resolved(cache, e->index, NULL, 0, "");
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/resolve_find.h"
+#include "base/addr.h"
+#include "daemon/net/dns_domains.h"
+#include "host/clock.h"
 #include <netdb.h>
 #include <resolv.h>
 #include <stdio.h>
@@ -9,8 +12,8 @@
 #include <unistd.h>
 
 enum {
-	TIMEOUT_S = 2,
-	TRIES = 2,
+	QUICK_TIMEOUT_S = 2,
+	QUICK_TRIES = 2,
 	TARGETS_MAX = 8,
 	SRV_PORT_AT = 4, /* RFC 2782 */
 	SRV_TARGET_AT = 6
@@ -24,33 +27,38 @@ struct target {
 #ifdef __GLIBC__
 
 /* glibc waits 5 s before it asks the next server, which would fail a check. _res is per thread. */
-static void set_timeouts(void)
+static void set_timeouts(unsigned flags)
 {
 	/* A reused stack has the last thread's values. glibc would take those for the settings of
 	 * resolv.conf, and replace them when it reloads that file. */
 	_res.retrans = _res.retry = 0;
 	if (res_init() != 0)
 		return;
-	_res.retrans = TIMEOUT_S;
-	_res.retry = TRIES;
+	if (!(flags & KITH_FIND_PATIENT)) {
+		_res.retrans = QUICK_TIMEOUT_S;
+		_res.retry = QUICK_TRIES;
+	} else if (_res.retrans > 0 && _res.retrans * _res.retry < KITH_FIND_PATIENT_MIN_S) {
+		_res.retry = (KITH_FIND_PATIENT_MIN_S + _res.retrans - 1) / _res.retrans;
+	}
 }
 
-static int search_srv(const char *name, uint8_t *reply)
+static int search(const char *name, int type, uint8_t *reply)
 {
-	return res_search(name, ns_c_in, ns_t_srv, reply, NS_MAXMSG);
+	return res_search(name, ns_c_in, type, reply, NS_MAXMSG);
 }
 
 #else
 
 /* musl asks all servers at once. */
-static void set_timeouts(void)
+static void set_timeouts(unsigned flags)
 {
+	(void)flags;
 }
 
 /* musl's res_search() ignores the search list. */
-static int search_srv(const char *name, uint8_t *reply)
+static int search(const char *name, int type, uint8_t *reply)
 {
-	int len = res_query(name, ns_c_in, ns_t_srv, reply, NS_MAXMSG);
+	int len = res_query(name, ns_c_in, type, reply, NS_MAXMSG);
 	FILE *conf = fopen(_PATH_RESCONF, "re");
 	char line[2048], *rest;
 
@@ -63,7 +71,7 @@ static int search_srv(const char *name, uint8_t *reply)
 			continue;
 		while (len < 0 && h_errno != TRY_AGAIN &&
 		       (word = strtok_r(NULL, " \t\n", &rest)) != NULL)
-			len = res_querydomain(name, word, ns_c_in, ns_t_srv, reply, NS_MAXMSG);
+			len = res_querydomain(name, word, ns_c_in, type, reply, NS_MAXMSG);
 	}
 	fclose(conf);
 	return len;
@@ -71,13 +79,65 @@ static int search_srv(const char *name, uint8_t *reply)
 
 #endif
 
-void kith_find_host(const char *host, uint16_t port, struct kith_lookup_answer *answer)
+static void add_records(ns_msg *msg, uint16_t port, struct kith_lookup_answer *answer)
 {
-	set_timeouts();
-	kith_lookup_host(host, port, answer);
-	if (answer->count == 0 && strcasecmp(host, "localhost") == 0) { /* no /etc/hosts */
-		kith_lookup_host("127.0.0.1", port, answer);
-		kith_lookup_host("::1", port, answer);
+	ns_rr rr;
+
+	for (int i = 0; ns_parserr(msg, ns_s_an, i, &rr) == 0; i++) {
+		if (ns_rr_type(rr) == ns_t_a && ns_rr_rdlen(rr) == NS_INADDRSZ)
+			kith_lookup_add(answer, kith_addr_make(4, ns_rr_rdata(rr), port));
+		if (ns_rr_type(rr) == ns_t_aaaa && ns_rr_rdlen(rr) == NS_IN6ADDRSZ)
+			kith_lookup_add(answer, kith_addr_make(6, ns_rr_rdata(rr), port));
+	}
+}
+
+static void ask_name_servers(struct kith_lookup_query query, struct kith_lookup_answer *answer)
+{
+	uint8_t reply[NS_MAXMSG];
+	int len = search(query.host, ns_t_a, reply);
+	ns_rr question;
+	ns_msg msg;
+
+	answer->is_incomplete = len < 0 && h_errno == TRY_AGAIN;
+	if (len > 0 && ns_initparse(reply, len, &msg) == 0 &&
+	    ns_parserr(&msg, ns_s_qd, 0, &question) == 0) {
+		add_records(&msg, query.port, answer);
+		/* A second search could end in another domain, at another host. */
+		len = res_query(ns_rr_name(question), ns_c_in, ns_t_aaaa, reply, sizeof reply);
+	} else if (h_errno == NO_DATA) {
+		len = search(query.host, ns_t_aaaa, reply);
+	}
+	if (len > 0 && ns_initparse(reply, len, &msg) == 0)
+		add_records(&msg, query.port, answer);
+}
+
+/* A module of nsswitch.conf can keep a name from the name servers, as libnss_kith and mdns do. */
+static bool needs_name_servers(struct kith_lookup_query query,
+			       const struct kith_lookup_answer *answer, kith_us spent_us)
+{
+	/* libnss_kith names only the members that this host knows, and perhaps only this host. */
+	if (answer->count > 0)
+		return (query.flags & KITH_FIND_SEED) && kith_dns_domains_take(query.host);
+	/* After a slow failure, the name servers have most likely been asked already. */
+	if (spent_us >= QUICK_TIMEOUT_S * KITH_SECOND)
+		return (query.flags & KITH_FIND_PATIENT) && !answer->is_incomplete;
+	return true;
+}
+
+void kith_find_host(struct kith_lookup_query query, struct kith_lookup_answer *answer)
+{
+	const kith_us started_us = kith_clock_now();
+
+	set_timeouts(query.flags);
+	kith_lookup_host(query, answer);
+	if (answer->count == 0 && strcasecmp(query.host, "localhost") == 0) { /* no /etc/hosts */
+		answer->is_incomplete = false;
+		query.host = "127.0.0.1";
+		kith_lookup_host(query, answer);
+		query.host = "::1";
+		kith_lookup_host(query, answer);
+	} else if (needs_name_servers(query, answer, kith_clock_now() - started_us)) {
+		ask_name_servers(query, answer);
 	}
 }
 
@@ -102,7 +162,7 @@ static size_t find_targets(const char *name, struct target *targets,
 			   struct kith_lookup_answer *answer)
 {
 	uint8_t reply[NS_MAXMSG];
-	const int len = search_srv(name, reply);
+	const int len = search(name, ns_t_srv, reply);
 	size_t found = 0;
 	ns_msg msg;
 
@@ -123,28 +183,31 @@ static size_t find_targets(const char *name, struct target *targets,
 	return found < TARGETS_MAX ? found : TARGETS_MAX;
 }
 
-void kith_find_srv(const char *host, uint16_t port, struct kith_lookup_answer *answer)
+void kith_find_srv(struct kith_lookup_query query, struct kith_lookup_answer *answer)
 {
 	struct target targets[TARGETS_MAX] = {0};
 	struct kith_lookup_answer part;
 	size_t count;
 	int fds[2];
 
-	(void)port;
-	set_timeouts();
-	count = find_targets(host, targets, answer);
+	set_timeouts(query.flags);
+	count = find_targets(query.host, targets, answer);
 	answer->is_shortage = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0;
 	if (answer->is_shortage)
 		return;
-	for (const struct target *t = targets; t < targets + count; t++)
-		if (kith_lookup_start(fds[1], kith_find_host, t->host, t->port, 0) != 0)
+	for (const struct target *t = targets; t < targets + count; t++) {
+		query.host = t->host;
+		query.port = t->port;
+		if (kith_lookup_start(fds[1], kith_find_host, query, 0) != 0)
 			answer->is_shortage = true;
+	}
 	close(fds[1]); /* the input ends when the last thread closes its copy */
 	while (recv(fds[0], &part, sizeof part, 0) == (ssize_t)sizeof part) {
 		for (size_t i = 0; i < part.count; i++)
 			kith_lookup_add(answer, part.addrs[i]);
 		kith_lookup_explain(answer, part.why);
 		answer->is_shortage |= part.is_shortage;
+		answer->is_incomplete |= part.is_incomplete;
 	}
 	close(fds[0]);
 }

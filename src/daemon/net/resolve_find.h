@@ -5,7 +5,14 @@
 
 #include "host/lookup.h"
 
-/* kith_lookup_host() with kithd's time-outs. */
+enum kith_find_flag {
+	KITH_FIND_PATIENT = 1, /* uses the time-outs of resolv.conf, instead of two tries of 2 s */
+	KITH_FIND_SEED = 2     /* adds the name servers' addresses to those from libnss_kith */
+};
+
+enum { KITH_FIND_PATIENT_MIN_S = 6 }; /* for a name server, whatever resolv.conf allows */
+
+/* Asks the sources of nsswitch.conf, and then the name servers if that gives no address. */
 kith_find_f kith_find_host;
 /* Finds the addresses and ports of up to 8 random SRV targets, each in one more thread. */
 kith_find_f kith_find_srv;
