@@ -30,7 +30,8 @@ ci="g++ cmake xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin
 	python3-protobuf python3-requests musl-tools golang-go openssh-client netbase"
 command -v node >/dev/null || ci="$ci nodejs"
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
-	$deb debootstrap lintian podman crun catatonit btrfs-progs"
+	$deb debootstrap lintian podman crun catatonit btrfs-progs iptables"
+command -v javac >/dev/null || full="$full default-jdk-headless"
 full="$full libinih-dev libc-ares-dev" # for earlier releases
 command -v npm >/dev/null || full="$full npm" # which may well be here and not be Debian's
 ports="libcmocka-dev dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu

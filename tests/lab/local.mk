@@ -54,6 +54,10 @@ EXTRA_DIST += %D%/long_deploy.py %D%/deploy/README.md %D%/deploy/backends.py %D%
 	%D%/deploy/webd.py
 EXTRA_DIST += %D%/networks/README.md %D%/networks/answers.py %D%/networks/job.py %D%/networks/table.py \
 	%D%/networks/web.py %D%/networks/wiring.py
+EXTRA_DIST += %D%/long_addresses.py %D%/addresses/README.md %D%/addresses/Fetch.java \
+	%D%/addresses/callers.py %D%/addresses/etcd.py %D%/addresses/fetch.go %D%/addresses/fetch.py \
+	%D%/addresses/programs.py %D%/addresses/proxies.py %D%/addresses/resolvers.py \
+	%D%/addresses/servers.py %D%/addresses/setup.py %D%/addresses/table.py %D%/addresses/trial.py
 EXTRA_DIST += %D%/torture/machines.py
 EXTRA_DIST += %D%/torture/README.md %D%/torture/calls.py %D%/torture/checks.py %D%/torture/cluster.py \
 	%D%/torture/disk.c %D%/torture/faults.py %D%/torture/hosts.py %D%/torture/member.c \
