@@ -5,6 +5,7 @@
 # (tests/lab/long_upgrade.py), and runs one of its daemons through three certificate lifetimes.
 # Runs its client programs with the new library, and the new library with its kithd.
 # Upgrades a dual-stack cluster of 1.3.0 under requests (tests/lab/long_upgrade_families.py).
+# Upgrades clusters of 1.3.0 and 1.4.0 under etcd and proxies (tests/lab/long_upgrade_clients.py).
 # Then tries the newer features beside members of the first release.
 
 : "${top_srcdir:?}" "${top_builddir:?}" "${jobs:?}"
@@ -12,16 +13,19 @@ lab=$top_srcdir/tests/lab
 status=0
 make -C "$top_builddir" tests/lab/switch tests/api/model || exit 99
 
-for release in 93c9a7f5 bddccc9a 10ec76e9 6c15f197 30756b4 d834cd7; do
-	old=$top_srcdir/build-check-$release
-	if ! git -C "$top_srcdir" cat-file -e "$release^{commit}"; then
-		echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2
-		exit 1
-	fi
-	mkdir -p "$old" && git -C "$top_srcdir" archive $release | tar -x -C "$old" &&
-		(cd "$old" && autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j"$jobs" kith kithd) ||
-		exit 99
+use_release() { # COMMIT
+	old=$top_srcdir/build-check-$1
+	sh "$top_srcdir/contrib/dist/build-release.sh" "$1" "$old" || exit 99
 	export OLD_KITH="$old/kith" OLD_KITHD="$old/kithd" KITHD_OLD="$old/kithd"
+}
+
+use_release c3f4bc84
+python3 -B "$lab/long_upgrade_clients.py" client_first ipv4_web_client_first ipv4_web_client_last || status=1
+use_release 93c9a7f5
+python3 -B "$lab/long_upgrade_clients.py" client_first client_last ipv4_etcd || status=1
+
+for release in 93c9a7f5 bddccc9a 10ec76e9 6c15f197 30756b4 d834cd7; do
+	use_release $release
 	python3 -B "$lab/long_upgrade.py" || status=1
 	[ $release != 93c9a7f5 ] || python3 -B "$lab/long_upgrade_families.py" || status=1
 	python3 -B "$top_srcdir/tests/daemon/long_renewal.py" || status=1

@@ -84,4 +84,4 @@ EXTRA_DIST += %D%/long_sites.py %D%/long_sites_mixed.py
 
 EXTRA_DIST += %D%/clients.py %D%/delays.py %D%/insider.py %D%/lab.py %D%/long_figures.py %D%/theft.py \
 	%D%/datacenter.py %D%/examples.py %D%/long_upgrade.py %D%/long_upgrade_families.py %D%/terminal.py \
-	%D%/long_authority.py
+	%D%/long_authority.py %D%/long_upgrade_clients.py
