@@ -234,6 +234,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/forget.h \
 	%D%/services/families.c \
 	%D%/services/families.h \
+	%D%/services/families_lookup.c \
 	%D%/services/near.c \
 	%D%/services/near.h \
 	%D%/services/offers.c \

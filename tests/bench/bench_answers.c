@@ -84,10 +84,10 @@ static void ask(const struct row *row, const char *request, const struct dns_que
 		return;
 	}
 	source.ip[3] = (uint8_t)(source.ip[3] + row->has_many_clients);
-	assert_int_equal(kith_dns_try_answer(dns,
-					     (struct kith_dns_client){KITH_DNS_UDP, &source, false},
-					     w.t, (struct kith_bytes){q->p, q->len}, &answer),
-			 KITH_DNS_ANSWERED);
+	assert_int_equal(
+		kith_dns_try_answer(dns, (struct kith_dns_client){KITH_DNS_UDP, .addr = &source},
+				    w.t, (struct kith_bytes){q->p, q->len}, &answer),
+		KITH_DNS_ANSWERED);
 	assert_true((dns_count(answer, 1) > 0) == (row->type != DNS_AAAA));
 }
 

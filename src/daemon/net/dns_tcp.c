@@ -177,8 +177,11 @@ static void on_forwarded(void *ctx, struct kith_bytes answer)
 /* Answers what is there in whole, until the socket takes no more. false: the connection is to go. */
 static bool answer_all(struct connection *c)
 {
-	const struct kith_dns_client client = {KITH_DNS_TCP, NULL,
-					       kith_dns_forwarder_serves(c->tcp->forwarder, &c->addr)};
+	const struct kith_dns_client client = {
+		.transport = KITH_DNS_TCP,
+		.may_forward = kith_dns_forwarder_serves(c->tcp->forwarder, &c->addr),
+		.may_await_tests = true,
+	};
 	const struct kith_dns_asker asker = {c->addr, true, on_forwarded, c};
 	size_t at = 0;
 

@@ -322,6 +322,8 @@ void kith_native_dns(struct kith_request *r)
 	(void)kith_value_text(kith_value_get(r->args, "type"), &type);
 	if (host->dns != NULL)
 		rc = host->dns(host->ctx, name, type, NULL, &said);
+	if (kith_wait_for_tests(r, rc == KITH_ESTATE))
+		return;
 	if (rc == KITH_ENOTFOUND) {
 		kith_reply_refuse(r, KITH_CALL_NOT_OFFERED, "DNS is off in this kithd",
 				  "set dns.listen; if it is set, kith status shows the cause");

@@ -2,6 +2,7 @@
 /* The calls kith.failover and kith.failovers. */
 #include "query/calls/services.h"
 #include "base/text.h"
+#include "query/request/wait.h"
 #include "query/services/failover.h"
 
 /* Writes up to `most` instances of an entry. Returns how many it has. */
@@ -22,9 +23,7 @@ static uint32_t write_instances(struct kith_request *r, const struct kith_failov
 	return count;
 }
 
-/* Returns the entry in use, or NULL. */
-static const struct kith_failover_entry *write_list(struct kith_request *r,
-						    const struct kith_failover *list)
+static void write_list(struct kith_request *r, const struct kith_failover *list)
 {
 	const struct kith_failover_entry *used =
 		kith_failover_choose(r->s->host.directory, list, false);
@@ -49,7 +48,6 @@ static const struct kith_failover_entry *write_list(struct kith_request *r,
 	}
 	kith_write_end(w);
 	kith_write_end(w);
-	return used;
 }
 
 static void refuse_unknown(struct kith_request *r, struct kith_bytes name)
@@ -84,9 +82,12 @@ void kith_services_failover(struct kith_request *r)
 		kith_reply_no_memory(r);
 		return;
 	}
+	used = kith_failover_choose(r->s->host.directory, list, false);
+	if (used != NULL && kith_wait_for_service(r, kith_bytes_of(used->service)))
+		return;
 	kith_reply_ok(r);
 	kith_write_key(&r->w, "failover");
-	used = write_list(r, list);
+	write_list(r, list);
 	kith_write_key_array(&r->w, "services");
 	(void)write_instances(r, used, KITH_PAGE_MAX);
 	kith_write_end(&r->w);
@@ -104,7 +105,7 @@ void kith_services_failovers(struct kith_request *r)
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "failovers");
 	for (uint32_t i = 0; i < routing->list_count; i++)
-		(void)write_list(r, &routing->lists[i]);
+		write_list(r, &routing->lists[i]);
 	kith_write_end(&r->w);
 	kith_reply_end(r);
 }

@@ -2,6 +2,7 @@
 /* The row kith.pick: which instances of a service a key belongs to (base/rendezvous.h). */
 #include "query/calls/services.h"
 #include "base/rendezvous.h"
+#include "query/request/wait.h"
 #include "query/services/external.h"
 #include "query/services/grade.h"
 #include "query/state/filter.h"
@@ -69,6 +70,6 @@ void kith_services_pick(struct kith_request *r)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
 	else if (!kith_services_are_known(r))
 		kith_reply_no_memory(r);
-	else
+	else if (!kith_wait_for_service(r, w.name))
 		pick(r, kith_arg_text(r, "key"), &w, (uint32_t)most);
 }

@@ -46,9 +46,9 @@ struct kith_request {
 
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;
-	bool was_held;		       /* it has waited for the host to become ready */
-	uint16_t status;	       /* of the reply, as HTTP has it */
-	uint32_t charged;	       /* changes counted against the rates of applications */
+	bool was_held;	  /* it has waited for readiness or for tests, and runs again */
+	uint16_t status;  /* of the reply, as HTTP has it */
+	uint32_t charged; /* changes counted against the rates of applications */
 	enum kith_temporary temporary; /* set it before a refusal that will pass */
 	struct kith_retry retry;
 	struct kith_audit *audit; /* owned; the change in progress, or NULL */

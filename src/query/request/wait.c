@@ -105,6 +105,36 @@ bool kith_wait_for_ready(struct kith_request *r)
 	return r->was_held;
 }
 
+static void step_tests(struct kith_request *r)
+{
+	if (kith_wait_is_over(r))
+		kith_wait_end(r);
+}
+
+static const struct kith_wait_kind tests_wait = {.step = step_tests, .holds_exit = true};
+
+bool kith_wait_for_tests(struct kith_request *r, bool is_pending)
+{
+	r->was_held = is_pending;
+	if (is_pending)
+		kith_wait(r, &tests_wait, KITH_FAMILIES_HOLD_US);
+	return is_pending;
+}
+
+bool kith_wait_for_service(struct kith_request *r, struct kith_bytes name)
+{
+	return kith_wait_for_tests(r, kith_families_look_up(r->s->host.directory, name, r->t.now));
+}
+
+void kith_wait_resume_lookups(struct kith_app *s)
+{
+	for (struct kith_request *r = kith_wait_next(s, NULL, &tests_wait), *next; r != NULL;
+	     r = next) {
+		next = kith_wait_next(s, r, &tests_wait);
+		kith_wait_end(r);
+	}
+}
+
 void kith_waits_run(struct kith_app *s, const struct kith_event *e)
 {
 	for (struct kith_request *r = kith_wait_next(s, NULL, NULL), *next; r != NULL; r = next) {

@@ -41,6 +41,14 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
  * may be about to end. Returns true if it does; the front end then runs the request again. */
 bool kith_wait_for_ready(struct kith_request *r);
 
+/* Holds a lookup in the same way if `is_pending`, the result of kith_families_look_up(), and
+ * returns that. */
+bool kith_wait_for_tests(struct kith_request *r, bool is_pending);
+/* Reports the lookup of a service, and does the same. */
+bool kith_wait_for_service(struct kith_request *r, struct kith_bytes name);
+/* Lets those lookups run again. */
+void kith_wait_resume_lookups(struct kith_app *s);
+
 /* Passes a tick, or an event unless `e` is NULL, to all requests that wait. */
 void kith_waits_run(struct kith_app *s, const struct kith_event *e);
 kith_us kith_waits_deadline(const struct kith_app *s);

@@ -41,6 +41,18 @@ struct kith_bytes kith_address_list(const struct kith_member *m, uint8_t omitted
 	return (struct kith_bytes){out, kith_wr_len(&w)};
 }
 
+void kith_address_demote(struct kith_member *m, uint8_t family)
+{
+	for (uint8_t i = 0, placed = 0; i < m->addr_count; i++) {
+		const struct kith_addr a = m->addrs[i];
+
+		if (a.family == family)
+			continue;
+		memmove(&m->addrs[placed + 1], &m->addrs[placed], (size_t)(i - placed) * sizeof(a));
+		m->addrs[placed++] = a;
+	}
+}
+
 bool kith_address_is_dual(const struct kith_member *m)
 {
 	bool is_dual = false;

@@ -27,6 +27,8 @@ enum { KITH_ADDRESS_LIST_BYTES = 1 + KITH_ADDRS_MAX * KITH_ADDR_TEXT_MAX };
 /* Encodes the member's addresses as those of a service, without family 4 or 6; 0 omits none. */
 struct kith_bytes kith_address_list(const struct kith_member *m, uint8_t omitted_family,
 				    uint8_t out[KITH_ADDRESS_LIST_BYTES]);
+/* Moves the member's addresses of this family behind the others. */
+void kith_address_demote(struct kith_member *m, uint8_t family);
 /* Returns true if the member advertises both families, and not on loopback. */
 bool kith_address_is_dual(const struct kith_member *m);
 /* Parses an IP literal. */

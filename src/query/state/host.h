@@ -116,7 +116,8 @@ struct kith_rpc_host {
 	 * there; 0: there is nothing to wait for. Tickets of each kind rise by themselves. */
 	uint64_t (*keep)(void *ctx, enum kith_rpc_keep what);
 	/* Optional. What the DNS answers, into a map that is open; w NULL: only whether it can be
-	 * asked that. KITH_EINVAL and what is wrong; KITH_ENOTFOUND: no DNS is served. */
+	 * asked that. KITH_EINVAL and what is wrong; KITH_ENOTFOUND: no DNS is served;
+	 * KITH_ESTATE, only without w: the answer should wait for kith_families_look_up(). */
 	int (*dns)(void *ctx, struct kith_bytes name, struct kith_bytes type, struct kith_writer *w,
 		   struct kith_rpc_said *said);
 	/* Optional. Answers kith.import, which needs the JSON parser of the HTTP front end. */

@@ -6,6 +6,7 @@
 #include "query/front/consul/consul_route.h"
 #include "query/front/consul/consul_walk.h"
 #include "query/codec/json.h"
+#include "query/request/wait.h"
 #include "query/services/failover.h"
 
 #include <stdlib.h>
@@ -201,7 +202,7 @@ static void answer_offers(struct kith_http_call *c, const struct kith_consul_row
 	struct kith_consul_ask ask;
 
 	if (!is_named(c, "Missing service name") || !kith_consul_ask_read(&ask, c, row) ||
-	    !kith_consul_ask_is_due(&ask, range.index))
+	    !kith_consul_ask_is_due(&ask, range.index) || kith_wait_for_service(&c->r, c->params[0]))
 		return;
 	if (kith_consul_ask_decide(&ask, range, NULL, add_instance))
 		kith_consul_ask_answer_cached(&ask);
@@ -274,6 +275,8 @@ static void execute_query(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, kith_failover_index(d, c->params[0])))
 		return;
 	used = kith_failover_choose(d, list, ask.only_passing);
+	if (used != NULL && kith_wait_for_service(&c->r, kith_bytes_of(used->service)))
+		return;
 	kith_failover_select(d, used, ask.only_passing, &f);
 	if (!kith_consul_ask_decide(&ask, f.selection.range, &f.selection, add_usable) ||
 	    !kith_consul_ask_select(&ask))

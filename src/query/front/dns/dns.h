@@ -109,6 +109,7 @@ struct kith_dns_client {
 	enum kith_dns_transport transport;
 	const struct kith_addr *addr; /* may be NULL; selects the subset if an SRV answer does not fit */
 	bool may_forward;
+	bool may_await_tests; /* see kith_families_look_up() */
 };
 
 enum kith_dns_outcome {

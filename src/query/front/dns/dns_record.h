@@ -57,4 +57,10 @@ bool kith_dns_put_name(struct kith_dns_answer *a, enum kith_dns_type type,
 KITH_MUST_USE bool kith_dns_node_name(struct kith_dns_name *n, const struct kith_member *m,
 				      const struct kith_dns_name *domain);
 
+/* Returns the family of an A or AAAA query, or else 0. */
+static inline uint8_t kith_dns_family(const struct kith_dns_answer *a)
+{
+	return a->q->type == KITH_DNS_TYPE_A ? 4 : a->q->type == KITH_DNS_TYPE_AAAA ? 6 : 0;
+}
+
 #endif

@@ -223,7 +223,7 @@ int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_byte
 	if (!read_type(type, &number))
 		return refuse("unknown record type: use a type such as A, AAAA, SRV or TXT", why, size);
 	if (w == NULL)
-		return 0;
+		return kith_dns_awaits_tests(dns, t, write_query(query, &wanted, number)) ? KITH_ESTATE : 0;
 	answer = kith_dns_explain(dns, t, write_query(query, &wanted, number));
 	/* Without memory to read it, it is as if there had been none to write it. */
 	if (ldns_wire2pkt(&pkt, answer.p, answer.len) != LDNS_STATUS_OK)

@@ -222,7 +222,7 @@ static struct question any_question(void)
 static void describe(const struct question *q, char text[TEXT_BYTES])
 {
 	const struct kith_bytes answer =
-		ask(&q->query, (struct kith_dns_client){q->transport, &q->source, false});
+		ask(&q->query, (struct kith_dns_client){q->transport, .addr = &q->source});
 	const struct kith_dns_answer *a = kith_dns_last(dns);
 	const struct kith_dns_choice *c = a->picked.count > 0 ? a->picked.choice : NULL;
 	int at = snprintf(text, TEXT_BYTES, "%s %d", dns_told(&q->query, answer), a->w.is_stale);
@@ -284,7 +284,7 @@ static void run_seed(uint64_t seed)
 		for (struct question *q = questions; q < questions + ASKED; q++) {
 			*q = any_question();
 			until_failure = below(4) ? 0 : 1 + below(3);
-			(void)ask(&q->query, (struct kith_dns_client){KITH_DNS_UDP, NULL, false});
+			(void)ask(&q->query, (struct kith_dns_client){KITH_DNS_UDP, .addr = NULL});
 			until_failure = 0;
 		}
 		change_something();
