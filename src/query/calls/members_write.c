@@ -66,8 +66,10 @@ static void write_key_coordinate(struct kith_writer *w, const struct kith_member
 void kith_write_member(struct kith_request *r, const struct kith_member *m, bool is_whole)
 {
 	struct kith_writer *w = &r->w;
+	struct kith_member ordered = *m;
 	struct kith_mid issuer;
 
+	kith_directory_order_addrs(r->s->host.directory, &ordered);
 	kith_write_map(w);
 	kith_write_key_text(w, "name", m->name);
 	kith_write_key_id(w, "id", &m->mid);
@@ -75,7 +77,7 @@ void kith_write_member(struct kith_request *r, const struct kith_member *m, bool
 	kith_write_key_bool(w, "self", m->self);
 	kith_write_key_text(w, "zone", m->zone);
 	kith_write_key(w, "addrs");
-	kith_write_addrs(w, m->addrs, m->addr_count);
+	kith_write_addrs(w, ordered.addrs, m->addr_count);
 	if (m->rtt >= 0)
 		kith_write_key_u64(w, "rtt_us", (uint64_t)m->rtt);
 	else

@@ -135,7 +135,9 @@ void kith_decisions_tick(struct kith_app *s)
 	kith_node_retain_failed(s->host.node, kith_alone_is_keeping(&d->alone));
 	if (d->alone.has_news || d->families.has_news)
 		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_SERVICE);
-	d->alone.has_news = d->families.has_news = false;
+	if (d->families.has_member_news)
+		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_MEMBER);
+	d->alone.has_news = d->families.has_news = d->families.has_member_news = false;
 	if (kith_list_is_empty(&d->routing.queue))
 		kith_review(d, &(struct kith_review){s->host.node, s->t.now,
 						     s->changed_awaited != 0, on_changed, s});

@@ -241,6 +241,7 @@ static void remember(struct kith_app *s, const struct kith_mid *mid)
 	}
 	*d = (struct kith_departed){.mid = *mid};
 	memcpy(d->name, m.name, strnlen(m.name, KITH_NAME_MAX));
+	kith_directory_order_addrs(s->host.directory, &m);
 	if (m.addr_count > 0)
 		d->addr = m.addrs[0];
 }

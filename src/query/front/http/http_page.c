@@ -45,7 +45,7 @@ static void row(struct kith_buf *out, const struct kith_app *app, const struct k
 	cell(out, m->zone);
 	cell(out, "");
 	cell(out, "");
-	cell(out, m->addr_count > 0 ? kith_addr_print(&m->addrs[0], addr, sizeof(addr)) : "");
+	cell(out, m->addr_count > 0 ? kith_addr_print(kith_directory_addr(m), addr, sizeof(addr)) : "");
 	cell(out, "");
 }
 
