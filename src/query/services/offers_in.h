@@ -62,6 +62,7 @@ struct kith_offers {
 	 * one of the host's, so the other services then list theirs. */
 	bool has_further_addrs;
 	kith_us sockets_at; /* the next look at the listening sockets */
+	kith_us stirred_at; /* the last change of a registration, a check or a socket */
 	struct kith_advertised advertised;
 	struct kith_own_memo *memo; /* NULL outside a review */
 	kith_us review_at;

@@ -9,6 +9,7 @@
 
 #define RETRY_GAP (5 * KITH_SECOND) /* no event announces a new host name or socket */
 #define SOCKETS_GAP_US (2 * KITH_SECOND)
+#define SOCKETS_GAP_MAX_US (30 * KITH_SECOND)
 
 static bool is_obstacle(int rc)
 {
@@ -140,20 +141,31 @@ static bool has_further_addrs(const struct kith_offers *o)
 	return false;
 }
 
+/* A listing costs more than all else on an idle host, and servers start soon after a change. */
+static kith_us sockets_gap_us(kith_us quiet_us)
+{
+	return kith_us_max(SOCKETS_GAP_US, kith_us_min(quiet_us / 2, SOCKETS_GAP_MAX_US));
+}
+
 /* A check that starts to pass has found a new server, whose family belongs in the same record. */
 void kith_offers_follow_sockets(struct kith_offers *o, kith_us now)
 {
 	const bool had_further_addrs = o->has_further_addrs;
 
-	if (now < o->sockets_at && o->told == kith_checks_revision(o->checks))
+	if (o->told != kith_checks_revision(o->checks))
+		o->stirred_at = now;
+	else if (now < o->sockets_at)
 		return;
-	o->sockets_at = now + SOCKETS_GAP_US;
 	o->has_further_addrs = has_further_addrs(o);
-	for (uint32_t i = 0; i < o->count; i++)
-		if ((kith_offers_find_family(o, o->all[i]) ||
-		     o->has_further_addrs != had_further_addrs) &&
-		    kith_offers_tell(o, now, o->all[i]) == KITH_ENOMEM)
-			kith_offers_review_by(o, o->sockets_at);
+	for (uint32_t i = 0; i < o->count; i++) {
+		if (!kith_offers_find_family(o, o->all[i]) &&
+		    o->has_further_addrs == had_further_addrs)
+			continue;
+		o->stirred_at = now;
+		if (kith_offers_tell(o, now, o->all[i]) == KITH_ENOMEM)
+			kith_offers_review_by(o, now + SOCKETS_GAP_US);
+	}
+	o->sockets_at = now + sockets_gap_us(now - o->stirred_at);
 }
 
 bool kith_offers_allows_name(const struct kith_offers *o, const struct kith_definition *d)
