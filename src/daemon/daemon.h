@@ -103,6 +103,8 @@ struct kith_daemon {
 	ev_io netlink;
 	struct kith_bound bound;
 	unsigned bound_turn; /* 1 + the turn of the loop that read it */
+	bool has_ipv6_resolver; /* see kith_named_targets.relays_ipv6 */
+	kith_us resolver_known_until;
 	struct kith_own_addrs own_addrs;
 	unsigned own_addrs_turn;              /* the list is valid for this turn of the loop only */
 	struct kith_host_counters counters;

@@ -69,6 +69,8 @@ libkith_directory_la_SOURCES = \
 	%D%/services/sieve.h \
 	%D%/services/signers.c \
 	%D%/services/signers.h \
+	%D%/services/targets.c \
+	%D%/services/targets.h \
 	%D%/services/tally.c \
 	%D%/services/tally.h \
 	%D%/services/weights.c \

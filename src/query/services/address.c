@@ -75,6 +75,27 @@ bool kith_address_scan(struct kith_bytes host, struct kith_addr *out)
 	return kith_addr_scan(text, 0, out) == 0;
 }
 
+uint8_t kith_address_first_family(struct kith_bytes addrs)
+{
+	struct kith_bytes host;
+	struct kith_addr a;
+
+	return kith_text_next(addrs, &(size_t){0}, &host) && kith_address_scan(host, &a) ? a.family
+											 : 0;
+}
+
+bool kith_address_lacks(struct kith_bytes addrs, uint8_t family)
+{
+	struct kith_bytes host;
+	struct kith_addr a;
+	bool has_any = false;
+
+	for (size_t at = 0; kith_text_next(addrs, &at, &host); has_any = true)
+		if (kith_address_scan(host, &a) && a.family == family)
+			return false;
+	return has_any;
+}
+
 bool kith_address_is_advertised(const struct kith_member *m, struct kith_bytes host)
 {
 	struct kith_addr addr;

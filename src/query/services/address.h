@@ -31,6 +31,10 @@ struct kith_bytes kith_address_list(const struct kith_member *m, uint8_t omitted
 void kith_address_demote(struct kith_member *m, uint8_t family);
 /* Returns true if the member advertises both families, and not on loopback. */
 bool kith_address_is_dual(const struct kith_member *m);
+/* Returns the family, 4 or 6, of the first of a service's addresses; 0 for a name or none. */
+uint8_t kith_address_first_family(struct kith_bytes addrs);
+/* Returns true if a service has addresses of its own, and no IP literal of this family. */
+bool kith_address_lacks(struct kith_bytes addrs, uint8_t family);
 /* Parses an IP literal. */
 bool kith_address_scan(struct kith_bytes host, struct kith_addr *out);
 bool kith_address_is_advertised(const struct kith_member *m, struct kith_bytes host);

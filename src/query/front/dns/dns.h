@@ -110,7 +110,11 @@ struct kith_dns_client {
 	const struct kith_addr *addr; /* may be NULL; selects the subset if an SRV answer does not fit */
 	bool may_forward;
 	bool may_await_tests; /* see kith_families_look_up() */
+	bool may_lack_ipv4;   /* it is on another host, or has asked only for IPv6; see targets.h */
 };
+
+/* Returns true unless a query from this address comes from this host. */
+bool kith_dns_is_remote(const struct kith_dns *dns, const struct kith_addr *source);
 
 enum kith_dns_outcome {
 	KITH_DNS_ANSWERED,
