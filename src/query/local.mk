@@ -249,6 +249,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/offers_queue.h \
 	%D%/services/offers_session.c \
 	%D%/services/offers_withheld.c \
+	%D%/services/omissions.c \
+	%D%/services/omissions.h \
 	%D%/services/owner.c \
 	%D%/services/owner.h
 

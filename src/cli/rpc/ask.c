@@ -200,3 +200,17 @@ const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool a
 	}
 	return out;
 }
+
+void kith_print_omitted_addrs(struct kith_cli *c, struct kith_reply *r, struct kith_value map,
+			      const char *label)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(map, "omitted_addrs"));
+	char text[1024], clean[sizeof(text)];
+	struct kith_value entry;
+
+	while (kith_value_next(&walk, &entry)) {
+		snprintf(text, sizeof(text), "%s: %s (%s)", kith_reply_text(r, entry, "node", "?"),
+			 kith_reply_text(r, entry, "message", "?"), kith_reply_text(r, entry, "hint", "?"));
+		fprintf(c->plain ? c->err : c->out, "%s%s\n", label, kith_clean(text, clean, sizeof(clean)));
+	}
+}

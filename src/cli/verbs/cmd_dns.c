@@ -67,11 +67,14 @@ static void print(struct kith_cli *c, struct kith_reply *r, struct kith_value dn
 	if (c->verbose) {
 		print_records(c, r, kith_reply_get(dns, "more"));
 		print_instances(c, r, kith_reply_get(dns, "instances"));
+		kith_print_omitted_addrs(c, r, dns, "");
 	}
 	if (is_answered)
 		return;
 	if (strchr(cell(r, dns, "name", name), '.') == NULL)
 		more = "; use a name like web.service or db-1.node";
+	else if (!c->verbose && kith_value_count(kith_reply_get(dns, "omitted_addrs")) > 0)
+		more = "; -v shows why an address is omitted";
 	else if (!c->verbose && kith_value_count(kith_reply_get(dns, "instances")) > 0)
 		more = "; -v shows why each instance is omitted";
 	kith_cli_say(c, "kith: %s: no records for %s %s%s", cell(r, dns, "status", status), name,
@@ -112,8 +115,8 @@ const struct kith_verb kith_verb_dns = {
 	.synopsis = "show this host's DNS answer for a name",
 	.help = "Looks up NAME; see kith-dns(7). The domain is optional: web.service. TYPE is A,\n"
 		"AAAA, SRV, TXT and so on (default: all). -v adds the additional records and\n"
-		"shows why each instance is included or omitted. Exits with 1 if there is no\n"
-		"record.",
+		"shows why each instance or address is included or omitted. Exits with 1 if there\n"
+		"is no record.",
 	.example = "web.service SRV",
 	.operands_min = 1,
 	.operands_max = 2,

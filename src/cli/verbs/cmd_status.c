@@ -235,6 +235,7 @@ static enum kith_exit kith_cmd_status(struct kith_cli *c, const struct kith_args
 		print_services(c, &r);
 		print_self(c, &r);
 		print_sync(c, &r);
+		kith_print_omitted_addrs(c, &r, r.root, "  address   ");
 		print_problems(c, &r);
 		if (c->verbose)
 			print_verbose(c, &r);

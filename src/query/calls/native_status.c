@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "query/calls/native.h"
 #include "query/services/grade.h"
+#include "query/services/omissions.h"
 #include "query/state/problems.h"
 #include "query/codec/when.h"
 
@@ -205,6 +206,9 @@ void kith_native_status(struct kith_request *r)
 	write_seeds(r);
 	write_daemon(r);
 	write_expiry(r, &s.expiries);
+	kith_write_key_array(&r->w, "omitted_addrs");
+	kith_omissions_of_host(&r->w, r->s->host.directory, r->t.now);
+	kith_write_end(&r->w);
 	kith_write_key_array(&r->w, "problems");
 	kith_problems(&s, write_problem, r);
 	kith_write_end(&r->w);

@@ -43,6 +43,7 @@
  *	"seeds": [{"addr","result" (KITH_CALL_SEEDS)|null: not tried,"message","age_ms"|null,
  *		"attempts"}]
  *	"daemon": {"config_path","state_dir","started"}
+ *	"omitted_addrs": [{"node","message","hint"}]; see query/services/omissions.h
  *	"problems": [{"code","member": name|null,"since"|null,"message","hint","note":bool}]; a note
  *		does not change the state: strangers' packets are one (KITH_CALL_DROPPED), and anybody
  *		can send them; that this host is drained is another
@@ -104,7 +105,8 @@
  * kith.dns          {"name": as in the DNS; the domain may be left out, "type": "SRV" (default: all)}
  *	What the DNS of this host answers to it.
  *	"dns": {"name","type","status" ("NOERROR","NXDOMAIN",...),"answers":[RECORD],"more":[RECORD] (in
- *		addition),"instances":[{"node","id","why" (KITH_DNS_WHYS)}] (of the service of that name)}
+ *		addition),"instances":[{"node","id","why" (KITH_DNS_WHYS)}] (of the service of that name),
+ *		"omitted_addrs" (as in kith.status)}
  *	RECORD: {"name","ttl_s","type","data"}
  *	error not_offered: it serves none
  *

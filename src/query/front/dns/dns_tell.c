@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "query/front/dns/dns_answer.h"
 #include "query/front/dns/dns_record.h"
+#include "query/services/omissions.h"
 
 #include <ldns/ldns.h>
 #include <stdlib.h>
@@ -196,6 +197,20 @@ static void write_instances(struct kith_writer *w, const struct kith_dns_answer 
 	kith_write_end(w);
 }
 
+static void write_omissions(struct kith_writer *w, const struct kith_dns_answer *a, bool is_answered)
+{
+	const struct kith_member *m = is_answered && a->meaning.kind == KITH_DNS_NODE
+					      ? kith_dns_member(a, a->meaning.name, a->meaning.zone)
+					      : NULL;
+
+	kith_write_key_array(w, "omitted_addrs");
+	if (m != NULL)
+		kith_omissions_of_member(w, a->directory, m, a->now);
+	for (uint32_t i = 0; is_answered && i < a->picked.range.count; i++)
+		kith_omissions_of_offer(w, a->directory, kith_range_offer(&a->picked.range, i));
+	kith_write_end(w);
+}
+
 /* --- all ------------------------------------------------------------------------------------- */
 
 static int refuse(const char *text, char *why, size_t size)
@@ -237,6 +252,7 @@ int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_byte
 	write_records(w, "more", pkt != NULL ? ldns_pkt_additional(pkt) : NULL);
 	write_instances(w, a, a->meaning.kind == KITH_DNS_SERVICE &&
 				      (rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN));
+	write_omissions(w, a, rcode == LDNS_RCODE_NOERROR || rcode == LDNS_RCODE_NXDOMAIN);
 	ldns_pkt_free(pkt);
 	return 0;
 }

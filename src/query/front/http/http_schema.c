@@ -69,7 +69,9 @@ static const struct object objects[] = {
 	{"Ping", "name id state direct:PingPath via:PingPath tcp:PingPath back:PingPath message"},
 	{"PingPath", "result message by?:*Identity addr?:*text rtt_us:*int"},
 	{"Rtt", "from:Identity to:Identity rtt_us:int error_percent:int"},
-	{"Dns", "name type status answers:[]DnsRecord more:[]DnsRecord instances:[]DnsInstance"},
+	{"Dns", "name type status answers:[]DnsRecord more:[]DnsRecord instances:[]DnsInstance "
+		"omitted_addrs:[]OmittedAddress"},
+	{"OmittedAddress", "node message hint"},
 	{"DnsRecord", "name ttl_s:int type data"},
 	{"DnsInstance", "node id why"},
 	{"Change",
@@ -100,7 +102,7 @@ static const struct object results[] = {
 	{"kith.status",
 	 "state message cluster:Cluster members:MemberCounts services:*ServiceCounts "
 	 "self:LocalNode expiry:*Expiry sync:Sync seeds:[]Seed daemon:Daemon "
-	 "problems:[]Problem"},
+	 "omitted_addrs:[]OmittedAddress problems:[]Problem"},
 	{"kith.fleet", "state total:int healthy:int profiles_differ:bool groups:[]FleetGroup "
 		       "message own_healthy:int causes:[]FleetCause survey_age_ms:int"},
 	{"kith.counts", "counts:[]InstanceCounts total:int"},
