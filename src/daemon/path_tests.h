@@ -18,7 +18,7 @@ struct kith_path_tests {
 		struct kith_daemon *daemon; /* NULL: the slot is free */
 		struct kith_path_test test;
 		ev_io dials[2];
-		ev_timer timeout;
+		ev_timer timeout, grace;
 	} slots[KITH_PATH_TESTS_MAX];
 	struct kith_stored file;
 	struct kith_stored

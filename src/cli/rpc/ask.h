@@ -58,7 +58,8 @@ const char *kith_ask_pairs(struct kith_value map, const char *path, char *out, s
 const char *kith_ask_incarnation(struct kith_value map, char out[KITH_AGE_TEXT_MAX]);
 /* Tells on stderr when this host may be cut off, with the age of what it knows. */
 void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r);
-/* Prints a line for each of the map's "omitted_addrs", which begins with `label`. */
+/* Prints a line for each of the map's "omitted_addrs", which begins with `label`. Plain output holds
+ * only rows, so the lines then go to stderr. */
 void kith_print_omitted_addrs(struct kith_cli *c, struct kith_reply *r, struct kith_value map,
 			      const char *label);
 /* Where a SERVICE is (query/codec/calls.h): "10.0.0.5:8080", "[fd00::5]:8080", "web.example.org"; all of its

@@ -98,9 +98,7 @@ class Job:
                 gives = f"{source.lookup.__name__} on {client.name} gives {address} port {port}"
                 name = self.reach(client, address, port)
                 if name not in self.servers or node not in (None, name):
-                    is_early = self.network.starts_wrong and (client, node) not in self.settled
-                    fault = Pending if is_early else Wrong
-                    raise fault(f"{gives} for {node or 'web'}, which leads to {name}")
+                    raise Wrong(f"{gives} for {node or 'web'}, which leads to {name}")
                 if not address.startswith(self.network.prefixes):
                     raise Wrong(f"{gives}, which is outside {self.network.prefixes}")
                 found[name] += "6" if ":" in address else "4"
