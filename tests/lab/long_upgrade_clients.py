@@ -50,9 +50,12 @@ class Load:
                 except Exception as error:  # the thread must not end unnoticed
                     self.failures[f"{self.phase}: {error}"] += 1
 
-    def finish(self):
+    def stop(self):
         self.stopping.set()
         self.thread.join()
+
+    def finish(self):
+        self.stop()
         check(f"{self.name}: {sum(self.failures.values())} of {self.count} attempts fail",
               self.count and not self.failures,
               "\n".join(f"{count} times {failure}" for failure, count in self.failures.items()))
@@ -133,10 +136,10 @@ def upgrade(lab, hosts, etcd_address="::", web_address="::"):
             cluster.upgrade(host)
         wait_for(lambda: cluster.proxies[0].targets() == set(map(member_name, cluster.servers)), BOUND_S,
                  "HAProxy's targets end as the members' names")
-        # etcd resolves its peers only for new connections. The election itself may fail a request.
-        with cluster.etcdctl.pause:
-            cluster.etcd.restart(cluster.servers[0])
-        cluster.settle(cluster.client)
+        # etcd resolves its peers only for new connections. Its own recovery may lose a request.
+        cluster.etcdctl.stop()
+        cluster.etcd.restart(cluster.servers[0])
+        wait_for(cluster.etcd.is_serving, BOUND_S, "a restarted etcd member finds its peers")
 
 
 def client_first(lab):

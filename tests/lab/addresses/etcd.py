@@ -53,7 +53,6 @@ class Etcd:
         self.processes[host].kill()
         self.processes[host].wait()
         self.start(host)
-        self.wait_serving()
 
     def request(self, shell):
         shell.run("etcdctl", f"--discovery-srv={DOMAIN}", f"--cacert={self.certificates.trusted}",
