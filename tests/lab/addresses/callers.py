@@ -49,7 +49,11 @@ class Caller:
 
     def api(self, path):
         address = self.setup.client.fill(ADDRESSES[self.family]) if self.family else LOOPBACK
-        return json.loads(get(self.shell.host, address, HTTP_PORT, path))
+        body = get(self.shell.host, address, HTTP_PORT, path)
+        try:
+            return json.loads(body)
+        except ValueError as error:
+            raise Failed(f"kithd answers {path} with {body[:100]!r}") from error
 
     def kith(self, *words):
         """A neighbour uses h1's control socket, like a container that has mounted it."""

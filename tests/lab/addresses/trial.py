@@ -45,11 +45,12 @@ def try_clients(setup, names):
 def try_row(row, build, compiled):
     """Returns the error of each failed attempt, by CLIENT:first or CLIENT:later. Needs its own process."""
     programs.KITH, programs.KITHD = os.path.join(build, "kith"), os.path.join(build, "kithd")
-    with programs.Lab(HOSTS, cluster=False, network=Router, host=Machine) as lab:
-        with Setup(lab, row.clients, compiled) as setup:
+    with programs.Lab(HOSTS, cluster=False, network=Router, host=Machine) as lab, \
+            Setup(lab, row.clients, compiled) as setup:
+        try:
             row.build(setup)
             families = "".join(family for family in "46" if reaches(setup, family))
             assert families == row.families, f"the wiring carries the families '{families}'"
-            failures = try_clients(setup, row.clients)
-        assert not lab.casualties(), lab.casualties()
-    return failures
+            return try_clients(setup, row.clients)
+        finally:
+            assert not lab.casualties(), lab.casualties()
