@@ -81,9 +81,9 @@ class Shell:
         if process.poll() is not None:
             raise Failed(f"exit on {self.host.name}: {self.last_line()}")
 
-    def wait_listening(self, process, port):
+    def wait_listening(self, process, port, address=LOOPBACK):
         def listens():
             self.check_running(process)
-            return self.host.run("ss", "-Hltn", f"sport = {port}")
+            return self.host.run("ss", "-Hltn", "src", endpoint(address, port))
 
         require(listens, f"{self.host.name} listens on port {port}")

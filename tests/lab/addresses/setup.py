@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: ISC
 """The hosts of one row, and the steps that build its set-up. In every text, # is the host's number."""
 
+import fnmatch
+
 from addresses import etcd, resolvers
 from addresses.programs import LOOPBACK, Workspace, endpoint, require
 from addresses.servers import Certificates, WebServer, serve_udp
@@ -75,11 +77,17 @@ class Setup(Workspace):
 
     # ---- the cluster
 
+    def shared_addresses(self, resolver):
+        """A resolver listens outside loopback only in the families of the neighbours that use it."""
+        return [self.client.fill(address) for family, address in ADDRESSES.items()
+                if fnmatch.filter(self.ports, f"v{family}*-{resolver}")]
+
     def start(self, seeds=(SEED4,), hosts=None):
         self.lab.admit(self.members, seeds)
         self.join(hosts or self.members)
-        resolvers.start_unbound(self, self.client)
-        resolvers.start_dnsmasq(self, self.client)
+        resolvers.start_unbound(self, self.client, self.shared_addresses("unbound"))
+        if addresses := self.shared_addresses("dnsmasq"):
+            resolvers.start_dnsmasq(self, self.client, addresses)
         self.serve("::", ports=[MEMBER_PORT])
 
     def join(self, hosts):

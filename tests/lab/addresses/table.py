@@ -18,15 +18,17 @@ PLAIN = ("haproxy-unbound haproxy prometheus-srv prometheus-http nginx nginx-wat
 LOCAL = f"{PLAIN} tls"
 IPV4 = "v4-unbound v4-command v4-http v4-kithd"
 IPV6 = "v6-unbound v6-srv-unbound v6-command v6-http v6-kithd"
-IPV6_BY_MEMBER = "v6-member-unbound v6-member-dnsmasq v6-member-kithd"
-IPV6_UDP = "v6-udp-unbound v6-udp-dnsmasq v6-udp-kithd"
+IPV6_UDP = "v6-udp-unbound v6-udp-kithd"
 
 OWN_FAMILY_CLOSED = ("A starting container looks the same, and is commoner than a port that is closed in "
                      "the cluster's own family. Register the working address with --addr.")
 TLS_IS_COMMONER = "TLS needs the member's name as the target, and is commoner. --addr IP gives HEX.addr."
 PLAIN_IS_COMMONER = ("Clients without TLS need HEX.addr here, and are commoner. Put the server's family "
                      "first in network.advertise.")
+AT_AN_ADDRESS = "A service that is registered at an IP address has the target HEX.addr. Omit --addr."
 ONE_FAMILY_SERVER = "A server of one family looks the same, and is commoner. Give --addr twice."
+SHARED_RESOLVER = ("The resolver's IPv6-only clients need the member's AAAA record, which other clients "
+                   "try first. Make those prefer IPv4, as with HAProxy's resolve-prefer.")
 OPEN_FOR_IPV4 = "A port that is open only for IPv4 looks the same. Set answers.families = all."
 
 
@@ -63,13 +65,13 @@ def reserve_ports(setup):
 # ---- families of servers
 
 
-@row(LOCAL, "etcd", IPV4, IPV6, IPV6_BY_MEMBER)
+@row(LOCAL, "etcd", IPV4, IPV6, "v6-member-unbound v6-member-kithd")
 def dual_stack(setup):
     cluster(setup)
     setup.offer("::")
 
 
-@row(LOCAL, "etcd", IPV4, IPV6_BY_MEMBER, families="4")
+@row(LOCAL, "etcd", IPV4, "v6-member-kithd", families="4")
 def ipv4_server(setup):
     cluster(setup)
     setup.offer("0.0.0.0")
@@ -96,21 +98,19 @@ def ipv6_seeds_ipv6_server(setup):
 # ---- firewalls
 
 
-@row(LOCAL, "etcd", IPV4, IPV6_BY_MEMBER, families="4")
+@row(LOCAL, "etcd", IPV4, "v6-member-kithd", families="4")
 def ipv6_dropped(setup):
     setup.drop("6")
     dual_stack(setup)
 
 
-@row(LOCAL, "etcd", IPV6, families="6", reason=OWN_FAMILY_CLOSED,
-     may_fail="java java-srv nginx pick:first consul:first")
+@row(LOCAL, "etcd", IPV6, families="6", reason=OWN_FAMILY_CLOSED, may_fail="java java-srv nginx")
 def ipv4_dropped(setup):
     setup.drop("4")
     dual_stack(setup)
 
 
-@row(LOCAL, "etcd", IPV4, families="4", reason=OWN_FAMILY_CLOSED,
-     may_fail="tls etcd pick:first consul:first")
+@row(LOCAL, "etcd", IPV4, families="4", reason=OWN_FAMILY_CLOSED, may_fail="tls etcd")
 def ipv6_seeds_ipv6_dropped(setup):
     setup.drop("6")
     cluster(setup, SEED6)
@@ -215,7 +215,7 @@ def ipv4_syn_proxy(setup):
 # ---- containers
 
 
-@row(LOCAL, IPV4, IPV6_BY_MEMBER, families="4")
+@row(LOCAL, IPV4, "v6-member-kithd", families="4")
 def ipv4_dnat(setup):
     cluster(setup)
     setup.publish_container("4")
@@ -234,7 +234,7 @@ def container_starting(setup):
     setup.serve("0.0.0.0", setup.container, [*setup.ports.values(), 80])
 
 
-@row(LOCAL, IPV4, families="4")
+@row(LOCAL, IPV4, families="4", may_fail="tls", reason=AT_AN_ADDRESS)
 def compose_bridge(setup):
     setup.servers.ip("link add br-0123456789ab up type bridge",
                      "addr add 172.18.0.1/16 dev br-0123456789ab")
@@ -300,6 +300,16 @@ def ipv4_lease_missing(setup):
     setup.serve("0.0.0.0", setup.other)
     setup.register(host=setup.other)
     setup.hosts.only(3).ip("addr del 10.9.0.3/24 dev lan")
+
+
+# ---- a resolver on h1 that also serves an IPv6-only neighbour
+
+
+for way in "unbound", "dnsmasq":
+    row(f"haproxy-unbound haproxy tls v6-member-{way}", name=f"ipv4_server_shared_{way}", families="4",
+        may_fail="haproxy-unbound", reason=SHARED_RESOLVER)(ipv4_server)
+row("haproxy-unbound haproxy tls v6-member-unbound", name="ipv6_dropped_shared_unbound", families="4",
+    may_fail="haproxy-unbound tls", reason=SHARED_RESOLVER)(ipv6_dropped)
 
 
 # ---- a client of the second family, alone in its cluster, so that kithd has seen no other lookup
