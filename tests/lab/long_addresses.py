@@ -94,7 +94,8 @@ def judge(name, cells):
            [attempt for attempt in failures if not {attempt, client_of(attempt)} & set(row.may_fail)])
     claim = f"{name}: no client fails that works with all releases"
     if releases:
-        forbid(claim, [attempt for attempt in failures if not any(attempt in cell for cell in releases)])
+        failed_before = {client_of(attempt) for cell in releases for attempt in cell}
+        forbid(claim, [attempt for attempt in failures if client_of(attempt) not in failed_before])
     else:
         skip(claim, "no --release was given")
 
