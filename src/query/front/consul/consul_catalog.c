@@ -196,13 +196,22 @@ static bool is_named(struct kith_http_call *c, const char *missing)
 	return c->params[0].len > 0;
 }
 
+/* Takes back the answer that has begun, because only a call without one runs again. */
+static bool awaits_tests(struct kith_http_call *c, struct kith_bytes name)
+{
+	if (!kith_wait_for_service(&c->r, name))
+		return false;
+	kith_http_answer(c, 0, NULL);
+	return true;
+}
+
 static void answer_offers(struct kith_http_call *c, const struct kith_consul_row *row)
 {
 	const struct kith_offer_range range = kith_directory_offers(c->host->directory, c->params[0]);
 	struct kith_consul_ask ask;
 
 	if (!is_named(c, "Missing service name") || !kith_consul_ask_read(&ask, c, row) ||
-	    !kith_consul_ask_is_due(&ask, range.index) || kith_wait_for_service(&c->r, c->params[0]))
+	    !kith_consul_ask_is_due(&ask, range.index) || awaits_tests(c, c->params[0]))
 		return;
 	if (kith_consul_ask_decide(&ask, range, NULL, add_instance))
 		kith_consul_ask_answer_cached(&ask);
@@ -275,7 +284,7 @@ static void execute_query(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, kith_failover_index(d, c->params[0])))
 		return;
 	used = kith_failover_choose(d, list, ask.only_passing);
-	if (used != NULL && kith_wait_for_service(&c->r, kith_bytes_of(used->service)))
+	if (used != NULL && awaits_tests(c, kith_bytes_of(used->service)))
 		return;
 	kith_failover_select(d, used, ask.only_passing, &f);
 	if (!kith_consul_ask_decide(&ask, f.selection.range, &f.selection, add_usable) ||
