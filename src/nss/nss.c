@@ -83,9 +83,8 @@ static size_t read_up_to(int fd, uint8_t *out, size_t len, int64_t deadline_ms)
 }
 
 /* The addresses of 4 or 16 bytes. A connection each: of a long answer the rest is left unread.
- * SUCCESS means that the name exists; it may have no address of this length. The query id 6 shows kithd
- * that the program wants only IPv6, so that IPv4 cannot stand in for it. */
-static enum nss_status ask(const char *name, size_t addr_len, bool is_ipv6_only, struct kith_nss_addrs *addrs)
+ * SUCCESS means that the name exists; it may have no address of this length. */
+static enum nss_status ask(const char *name, size_t addr_len, struct kith_nss_addrs *addrs)
 {
 	uint8_t query[PREFIX + KITH_NSS_QUERY_MAX], answer[KITH_NSS_ANSWER_MAX];
 	const size_t query_len = kith_nss_ask(name, addr_len, query + PREFIX);
@@ -101,7 +100,6 @@ static enum nss_status ask(const char *name, size_t addr_len, bool is_ipv6_only,
 		return NSS_STATUS_TRYAGAIN;
 	query[0] = (uint8_t)(query_len >> 8);
 	query[1] = (uint8_t)query_len;
-	query[PREFIX + 1] = is_ipv6_only ? 6 : 0;
 	if (send(fd, query, PREFIX + query_len, MSG_NOSIGNAL) == (ssize_t)(PREFIX + query_len) &&
 	    read_up_to(fd, answer, PREFIX, deadline_ms) == PREFIX) {
 		const size_t whole = (size_t)answer[0] << 8 | answer[1];
@@ -202,9 +200,9 @@ EXPORTED enum nss_status _nss_kith_gethostbyname4_r(const char *name, struct gai
 
 	if (!kith_nss_takes(name))
 		return not_ours(error, h_error);
-	status = ask(name, 16, false, &six);
+	status = ask(name, 16, &six);
 	if (status == NSS_STATUS_SUCCESS || status == NSS_STATUS_NOTFOUND)
-		status = ask(name, 4, false, &four);
+		status = ask(name, 4, &four);
 	else
 		return failed(status, error, h_error);
 	if (six.count + four.count == 0)
@@ -237,7 +235,7 @@ EXPORTED enum nss_status _nss_kith_gethostbyname3_r(const char *name, int family
 
 	if ((family != AF_INET && family != AF_INET6) || !kith_nss_takes(name))
 		return not_ours(error, h_error);
-	status = ask(name, addr_len, family == AF_INET6, &addrs);
+	status = ask(name, addr_len, &addrs);
 	if (addrs.count == 0)
 		return failed(status, error, h_error);
 	/* One NULL ends the addresses, and is the list of aliases, too. */

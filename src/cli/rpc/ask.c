@@ -211,6 +211,7 @@ void kith_print_omitted_addrs(struct kith_cli *c, struct kith_reply *r, struct k
 	while (kith_value_next(&walk, &entry)) {
 		snprintf(text, sizeof(text), "%s: %s (%s)", kith_reply_text(r, entry, "node", "?"),
 			 kith_reply_text(r, entry, "message", "?"), kith_reply_text(r, entry, "hint", "?"));
-		fprintf(c->plain ? c->err : c->out, "%s%s\n", label, kith_clean(text, clean, sizeof(clean)));
+		kith_clean(text, clean, sizeof(clean));
+		fprintf(c->plain ? c->err : c->out, "%s%s\n", label, clean);
 	}
 }

@@ -174,21 +174,14 @@ static void on_forwarded(void *ctx, struct kith_bytes answer)
 	ev_feed_event(c->tcp->host->loop, &c->io, EV_CUSTOM);
 }
 
-/* libnss_kith gives a query the id 6 if its program wants only IPv6, as ssh -6 does. */
-static bool may_lack_ipv4(const struct connection *c, const uint8_t *query, size_t len)
-{
-	if (c->addr.family != 0)
-		return kith_dns_is_remote(c->tcp->dns, &c->addr);
-	return len >= 2 && query[0] == 0 && query[1] == 6;
-}
-
 /* Answers what is there in whole, until the socket takes no more. false: the connection is to go. */
 static bool answer_all(struct connection *c)
 {
-	struct kith_dns_client client = {
+	const struct kith_dns_client client = {
 		.transport = KITH_DNS_TCP,
 		.may_forward = kith_dns_forwarder_serves(c->tcp->forwarder, &c->addr),
 		.may_await_tests = true,
+		.may_lack_ipv4 = c->addr.family == 0 || kith_dns_is_remote(c->tcp->dns, &c->addr),
 	};
 	const struct kith_dns_asker asker = {c->addr, true, on_forwarded, c};
 	size_t at = 0;
@@ -202,7 +195,6 @@ static bool answer_all(struct connection *c)
 			return false;
 		if (c->in_len - at < HEAD + len)
 			break;
-		client.may_lack_ipv4 = may_lack_ipv4(c, c->in + at + HEAD, len);
 		outcome = kith_dns_try_answer(c->tcp->dns, client, kith_control_time(),
 					      (struct kith_bytes){c->in + at + HEAD, len}, &answer);
 		if (outcome == KITH_DNS_DEFERRED) {

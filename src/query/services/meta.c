@@ -20,6 +20,15 @@ bool kith_meta_key_is(struct kith_bytes key, enum kith_meta_flag flag)
 	return false;
 }
 
+bool kith_meta_next_shown(struct kith_bytes meta, size_t *at, struct kith_bytes *key,
+			  struct kith_bytes *value)
+{
+	while (kith_tag_next(meta, at, key, value))
+		if (!kith_meta_key_is(*key, KITH_META_INTERNAL))
+			return true;
+	return false;
+}
+
 struct kith_bytes kith_meta_get(struct kith_bytes meta, enum kith_meta_id id)
 {
 	struct kith_bytes key, value;

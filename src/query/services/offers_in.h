@@ -94,8 +94,8 @@ KITH_MUST_USE int kith_offers_drop_at(struct kith_offers *o, kith_us now, uint32
 struct kith_bytes kith_offers_addrs(const struct kith_offers *o, const struct kith_definition *offer);
 /* Places the addresses of a service at this host, and returns the worst result. */
 enum kith_placement kith_offers_place(const struct kith_offers *o, const struct kith_definition *d);
-/* Gives the node a record with the addresses that kithd chooses. Returns false if `def` needs no such choice,
- * or the node refuses the record. */
+/* Gives the node a record with the addresses that kithd chooses. Returns false if `def` needs no such
+ * choice, or the node refuses the record. */
 bool kith_offers_put_at_host(const struct kith_offers *o, kith_us now, const struct kith_definition *offer,
 			     struct kith_service_def def);
 /* Updates offer->missing_family. Returns true if it has changed. */

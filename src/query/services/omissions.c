@@ -78,7 +78,7 @@ static void write_target(struct kith_writer *w, struct kith_directory *d,
 	if (o == NULL)
 		return;
 	snprintf(message, sizeof(message),
-		 "the member's name omits IPv6 for this host's programs, because it is the SRV "
+		 "the member's name omits IPv6 for local DNS queries, because it is the SRV "
 		 "target of %.*s, which has only IPv4",
 		 (int)o->service.id.len, (const char *)o->service.id.p);
 	write_entry(w, m, message, 0, setting_hint);

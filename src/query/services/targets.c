@@ -11,19 +11,21 @@ static const struct kith_listed_member *entry_of(const struct kith_member *m)
 }
 
 /* The name always has the main family, so it would mislead the clients of an instance without that
- * family. */
+ * family. Hosts can disagree about the first family during an upgrade, and the name then stays. */
 bool kith_target_is_member(const struct kith_directory *d, const struct kith_offer *o)
 {
 	const struct kith_listed_member *m = entry_of(o->member);
 	const struct kith_bytes published =
 		kith_listed_offer_addrs(kith_listed_offer_find(m, o->service.key));
+	const uint8_t first = o->member->addrs[0].family;
 	struct kith_bytes host;
 
 	if (kith_text_next(published, &(size_t){0}, &host) &&
 	    !(kith_meta_has_mark(o->service.meta, KITH_META_AT_HOST) &&
 	      kith_address_is_advertised(o->member, host)))
 		return false;
-	return !kith_address_is_dual(o->member) ||
+	return (!kith_address_lacks(o->service.addrs, first) &&
+		kith_families_omitted(d, o->member) != first) ||
 	       !kith_address_lacks(o->service.addrs, kith_families_main(&d->families, m));
 }
 

@@ -9,9 +9,9 @@
  *	kith-at-host = "false"   registered at another one, such as localhost
  *
  * HAProxy behind a resolver looks a target up, and tries only its IPv6 address. After an SRV answer
- *with an IPv4-only instance, the name therefore omits AAAA for the programs of this host, which all
- *have IPv4. The name must not change earlier: a starting etcd opens its socket, resolves its own
- *name twice, and exits if the results differ.
+ * with an IPv4-only instance, the name therefore omits AAAA for DNS queries from this host, which
+ * has IPv4. The name must not change earlier: a starting etcd opens its socket, resolves its own
+ * name twice, and exits if the results differ.
  */
 #ifndef KITH_QUERY_TARGETS_H
 #define KITH_QUERY_TARGETS_H

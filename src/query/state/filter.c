@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "query/services/grade.h"
+#include "query/services/meta.h"
 #include "query/state/changes.h"
 #include "query/state/state.h"
 
@@ -163,7 +164,7 @@ static bool offer_next(const struct kith_expr_field *row, const void *object, si
 	case TAGS:
 		return kith_text_next(s->tags, at, &v->text) != 0;
 	case META:
-		return kith_tag_next(s->meta, at, &v->key, &v->text) != 0;
+		return kith_meta_next_shown(s->meta, at, &v->key, &v->text);
 	case STATE:
 		return next_state(row, o->node, &s->owner, offer_state(o->offer), at, v);
 	case HEALTH:

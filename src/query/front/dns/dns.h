@@ -110,7 +110,7 @@ struct kith_dns_client {
 	const struct kith_addr *addr; /* may be NULL; selects the subset if an SRV answer does not fit */
 	bool may_forward;
 	bool may_await_tests; /* see kith_families_look_up() */
-	bool may_lack_ipv4;   /* it is on another host, or has asked only for IPv6; see targets.h */
+	bool may_lack_ipv4;   /* it is on another host, or asks through libnss_kith; see targets.h */
 };
 
 /* Returns true unless a query from this address comes from this host. */
