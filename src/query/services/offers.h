@@ -76,7 +76,7 @@ struct kith_offers_network {
 	/* Adds a local address to the member record if it can. `a` has the service's port. */
 	enum kith_placement (*place)(void *ctx, const struct kith_addr *a);
 	/* Returns the family, 4 or 6, that has no socket on the port; 0 if both have one; -1 if neither. */
-	int (*missing_family)(void *ctx, uint16_t port);
+	int (*missing_family)(void *ctx, uint16_t port, uint8_t former);
 	void *ctx;
 };
 /* Without these functions, such a service is published at all advertised addresses. */
