@@ -414,6 +414,10 @@ def a_seed_in_the_cluster_domain_comes_from_the_name_server(w):
     assert w.join("seeds.service.kith.internal:1") == ["127.0.0.9:1"]
     w.register("seeds", "10.9.0.1")
     assert w.join("seeds.service.kith.internal:2") == ["127.0.0.9:2"], "the local instance hides the others"
+    with relay(lambda query: None):
+        w.restart((NSS[0], RELAYED[1]))
+        w.hosts.write_text("127.0.0.8 pinned.node.kith.internal\n")
+        assert w.join("pinned.node.kith.internal:1", "--timeout", "3s") == ["127.0.0.8:1"]
 
 
 def nsswitch_hides_no_name_of_the_name_server(w):

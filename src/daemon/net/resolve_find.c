@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "daemon/net/dns_domains.h"
 #include "host/clock.h"
+#include "host/route.h"
 #include <netdb.h>
 #include <resolv.h>
 #include <stdio.h>
@@ -111,13 +112,26 @@ static void ask_name_servers(struct kith_lookup_query query, struct kith_lookup_
 		add_records(&msg, query.port, answer);
 }
 
+static bool has_other_host(const struct kith_lookup_answer *answer)
+{
+	for (size_t i = 0; i < answer->count; i++) {
+		const struct kith_addr source = kith_route_source(&answer->addrs[i]);
+
+		if (!kith_addr_same_host(&source, &answer->addrs[i]))
+			return true;
+	}
+	return false;
+}
+
 /* A module of nsswitch.conf can keep a name from the name servers, as libnss_kith and mdns do. */
 static bool needs_name_servers(struct kith_lookup_query query,
 			       const struct kith_lookup_answer *answer, kith_us spent_us)
 {
-	/* libnss_kith names only the members that this host knows, and perhaps only this host. */
+	/* libnss_kith names only the members that this host knows, and perhaps only this host.
+	 * A patient lookup means slow name servers, which must not hold up a usable seed. */
 	if (answer->count > 0)
-		return (query.flags & KITH_FIND_SEED) && kith_dns_domains_take(query.host);
+		return (query.flags & KITH_FIND_SEED) && kith_dns_domains_take(query.host) &&
+		       !((query.flags & KITH_FIND_PATIENT) && has_other_host(answer));
 	/* After a slow failure, the name servers have most likely been asked already. */
 	if (spent_us >= QUICK_TIMEOUT_S * KITH_SECOND)
 		return (query.flags & KITH_FIND_PATIENT) && !answer->is_incomplete;
