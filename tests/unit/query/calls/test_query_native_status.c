@@ -108,7 +108,8 @@ static void status_is_one_screen(void **state)
 		"'started':'2026-11-23T05:12:44.120Z'},"
 		"'expiry':{'kind':'certificate','name':'web-1','not_after':'2033-05-18T03:33:20.000Z',"
 		"'left_s':204589146,'overdue':0},"
-		"'omitted_addrs':[],'problems':[{'code':'member_failed','member':'db-1','since':'2026-11-23T05:11:44.120Z',"
+		"'omitted_addrs':[],"
+		"'problems':[{'code':'member_failed','member':'db-1','since':'2026-11-23T05:11:44.120Z',"
 		"'message':'the member failed','hint':'kith why db-1','note':false},"
 		"{'code':'service_unavailable','member':null,'since':null,'message':'db has no usable "
 		"instance: failed on db-1','hint':'kith services --all','note':true}]}");
