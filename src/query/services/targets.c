@@ -10,23 +10,35 @@ static const struct kith_listed_member *entry_of(const struct kith_member *m)
 	return (const struct kith_listed_member *)m;
 }
 
+/* Before 1.4.0, a member listed IPv6 first in any cluster. */
+static bool follows_seeds(const struct kith_member *m)
+{
+	return memcmp(m->version, (const uint8_t[]){1, 4, 0}, sizeof(m->version)) >= 0;
+}
+
 /* The name always has the main family, so it would mislead the clients of an instance without that
  * family. Hosts can disagree about the first family during an upgrade, and the name then stays. */
+static bool suits_name(const struct kith_directory *d, const struct kith_offer *o)
+{
+	const uint8_t first = follows_seeds(o->member) ? o->member->addrs[0].family : 4;
+
+	return !kith_address_lacks(o->service.addrs,
+				   kith_families_main(&d->families, entry_of(o->member))) ||
+	       (!kith_address_lacks(o->service.addrs, first) &&
+		kith_families_omitted(d, o->member) != first);
+}
+
 bool kith_target_is_member(const struct kith_directory *d, const struct kith_offer *o)
 {
-	const struct kith_listed_member *m = entry_of(o->member);
-	const struct kith_bytes published =
-		kith_listed_offer_addrs(kith_listed_offer_find(m, o->service.key));
-	const uint8_t first = o->member->addrs[0].family;
+	const struct kith_listed_offer *e =
+		kith_listed_offer_find(entry_of(o->member), o->service.key);
 	struct kith_bytes host;
 
-	if (kith_text_next(published, &(size_t){0}, &host) &&
+	if (kith_text_next(kith_listed_offer_addrs(e), &(size_t){0}, &host) &&
 	    !(kith_meta_has_mark(o->service.meta, KITH_META_AT_HOST) &&
 	      kith_address_is_advertised(o->member, host)))
 		return false;
-	return (!kith_address_lacks(o->service.addrs, first) &&
-		kith_families_omitted(d, o->member) != first) ||
-	       !kith_address_lacks(o->service.addrs, kith_families_main(&d->families, m));
+	return suits_name(d, o);
 }
 
 static bool may_omit(const struct kith_directory *d, const struct kith_member *m)
