@@ -28,6 +28,16 @@ static bool suits_name(const struct kith_directory *d, const struct kith_offer *
 		kith_families_omitted(d, o->member) != first);
 }
 
+/* One late packet must not change a target, because HAProxy would drop its server for a second. */
+static bool is_provisional(const struct kith_listed_offer *e)
+{
+	const struct kith_service *s = &e->offer.service;
+	const struct kith_tested_path *p = kith_path_find(entry_of(e->offer.member), s->port);
+
+	return p != NULL && p->basis == KITH_PATH_UNTESTED &&
+	       !kith_bytes_equal(s->addrs, kith_listed_offer_addrs(e));
+}
+
 bool kith_target_is_member(const struct kith_directory *d, const struct kith_offer *o)
 {
 	const struct kith_listed_offer *e =
@@ -38,7 +48,7 @@ bool kith_target_is_member(const struct kith_directory *d, const struct kith_off
 	    !(kith_meta_has_mark(o->service.meta, KITH_META_AT_HOST) &&
 	      kith_address_is_advertised(o->member, host)))
 		return false;
-	return suits_name(d, o);
+	return suits_name(d, o) || is_provisional(e);
 }
 
 static bool may_omit(const struct kith_directory *d, const struct kith_member *m)

@@ -110,7 +110,9 @@ def ipv4_dropped(setup):
     dual_stack(setup)
 
 
-@row(LOCAL, "etcd", IPV4, families="4", reason=OWN_FAMILY_CLOSED, may_fail="tls etcd")
+@row(LOCAL, "etcd", IPV4, families="4", may_fail="tls etcd haproxy-unbound:first python-srv:first",
+     reason="The target stays the member's name until the first test ends, because a late packet looks the "
+            "same. Register the working address with --addr.")
 def ipv6_seeds_ipv6_dropped(setup):
     setup.drop("6")
     cluster(setup, SEED6)
