@@ -9,6 +9,7 @@ include %D%/seal/local.mk
 include %D%/core/local.mk
 include %D%/lib/local.mk
 include %D%/files/local.mk
+include %D%/directory/local.mk
 include %D%/host/local.mk
 include %D%/agent/local.mk
 include %D%/query/local.mk

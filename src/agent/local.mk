@@ -22,6 +22,6 @@ libkith_agent_la_SOURCES = \
 	%D%/settings.h \
 	%D%/transport.c
 
-agent_libs = libkith_agent.la libkith_host.la libkith_files.la libkith_directory.la libkith_json.la
+agent_libs = libkith_agent.la libkith_host.la libkith_files.la libkith_directory.la
 
 EXTRA_DIST += %D%/README.md

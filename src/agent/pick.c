@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/rendezvous.h"
-#include "query/services/external.h"
-#include "query/services/grade.h"
+#include "directory/external.h"
+#include "directory/grade.h"
 #include <pthread.h>
 #include <stdlib.h>
 

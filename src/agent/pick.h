@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * agent/pick.h: the cache behind kith_agent_pick(). It has a directory as kithd has, so that
- * query/services/grade.h selects the candidates for both. It keeps those of the services picked
+ * directory/grade.h selects the candidates for both. It keeps those of the services picked
  * last.
  */
 #ifndef KITH_AGENT_PICK_H

@@ -27,4 +27,9 @@ static inline int kith_bytes_compare(struct kith_bytes a, struct kith_bytes b)
 	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
 }
 
+static inline bool kith_bytes_are(struct kith_bytes b, const char *text)
+{
+	return kith_bytes_equal(b, kith_bytes_of(text));
+}
+
 #endif

@@ -22,6 +22,8 @@ libkith_base_la_SOURCES = \
 	%D%/cur.h \
 	%D%/date.c \
 	%D%/date.h \
+	%D%/digest.c \
+	%D%/digest.h \
 	%D%/duration.c \
 	%D%/duration.h \
 	%D%/encoding.h \

@@ -263,3 +263,16 @@ bool kith_text_is_line(const void *p, size_t len)
 			return false;
 	return kith_text_is_valid(p, len);
 }
+
+void kith_text_trim_name(char *name)
+{
+	const char *start = name + strspn(name, " ");
+	size_t len = strlen(start);
+
+	while (len > 0 && (start[len - 1] == ' ' || start[len - 1] == '.'))
+		len--;
+	if (len == 0)
+		return;
+	memmove(name, start, len);
+	memset(name + len, 0, strlen(name + len));
+}

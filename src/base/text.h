@@ -42,5 +42,7 @@ size_t kith_text_character(const void *text, size_t left, uint32_t *out);
 bool kith_text_is_valid(const void *p, size_t len);
 /* Whether they are, and without control characters, so that they fit on a line; none at all do. */
 bool kith_text_is_line(const void *p, size_t len);
+/* Removes surrounding blanks and trailing dots, which hide a name from DNS. Never empties it. */
+void kith_text_trim_name(char *name);
 
 #endif

@@ -3,7 +3,7 @@
  * Persists the history of members' names. Each write replaces a whole file.
  *
  *	names     the members that arrived under a name in use: an id, and its place as a u32
- *	admitted  query/services/admitted.h: an id, and a name with its NUL
+ *	admitted  directory/admitted.h: an id, and a name with its NUL
  */
 #ifndef KITH_DAEMON_NAME_FILE_H
 #define KITH_DAEMON_NAME_FILE_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/path_tests.h: makes the connections of query/services/families.h, and stores the results.
+ * daemon/path_tests.h: makes the connections of directory/families.h, and stores the results.
  *
  * A connection is reset in place of the last packet of its handshake, so no server accepts it.
  */
@@ -8,7 +8,7 @@
 #define KITH_DAEMON_PATH_TESTS_H
 
 #include "daemon/stored.h"
-#include "query/services/families.h"
+#include "directory/families.h"
 
 enum { KITH_PATH_TESTS_MAX = 16 }; /* at once; each holds two descriptors */
 

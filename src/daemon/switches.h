@@ -3,7 +3,7 @@
 #ifndef KITH_DAEMON_SWITCHES_H
 #define KITH_DAEMON_SWITCHES_H
 
-#include "query/services/failover.h"
+#include "directory/failover.h"
 
 struct kith_daemon;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
 #include "daemon/runtime/notify.h"
+#include "directory/signers.h"
 #include "host/clock.h"
-#include "query/services/signers.h"
 #include "query/state/expiry.h"
 #include "query/state/members.h"
 #include <stdio.h>

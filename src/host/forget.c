@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "host/forget.h"
-#include "query/services/forget.h"
+#include "directory/forget.h"
 
 /* Each host declares a failure at its own time, so an event that came before is read again. The
  * node stores events for an hour, and applying one again changes nothing. */

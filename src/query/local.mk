@@ -27,55 +27,6 @@ libkith_json_la_SOURCES = \
 	%D%/codec/utf8.c \
 	%D%/codec/utf8.h
 
-# The directory and its selection of instances. libkith links it too, for the picks of the agent.
-noinst_LTLIBRARIES += libkith_directory.la
-libkith_directory_la_SOURCES = \
-	%D%/codec/digest.c \
-	%D%/codec/digest.h \
-	%D%/services/address.c \
-	%D%/services/address.h \
-	%D%/services/admitted.c \
-	%D%/services/admitted.h \
-	%D%/services/aliases.c \
-	%D%/services/aliases.h \
-	%D%/services/alone.c \
-	%D%/services/alone.h \
-	%D%/services/breaker.c \
-	%D%/services/breaker.h \
-	%D%/services/directory.c \
-	%D%/services/directory.h \
-	%D%/services/directory_groups.c \
-	%D%/services/directory_in.h \
-	%D%/services/directory_members.c \
-	%D%/services/directory_names.c \
-	%D%/services/directory_offers.c \
-	%D%/services/external.c \
-	%D%/services/external.h \
-	%D%/services/families_in.h \
-	%D%/services/families_table.c \
-	%D%/services/grade.c \
-	%D%/services/grade.h \
-	%D%/services/memo.c \
-	%D%/services/memo.h \
-	%D%/services/meta.c \
-	%D%/services/meta.h \
-	%D%/services/ranked.c \
-	%D%/services/ranked.h \
-	%D%/services/review.c \
-	%D%/services/review.h \
-	%D%/services/routing.c \
-	%D%/services/routing.h \
-	%D%/services/sieve.c \
-	%D%/services/sieve.h \
-	%D%/services/signers.c \
-	%D%/services/signers.h \
-	%D%/services/targets.c \
-	%D%/services/targets.h \
-	%D%/services/tally.c \
-	%D%/services/tally.h \
-	%D%/services/weights.c \
-	%D%/services/weights.h
-
 noinst_LTLIBRARIES += libkith_query.la
 libkith_query_la_LIBADD = libkith_directory.la
 libkith_query_la_SOURCES = \
@@ -100,16 +51,13 @@ libkith_query_la_SOURCES = \
 	%D%/calls/app.h \
 	%D%/calls/breakers.c \
 	%D%/calls/changes.c \
-	%D%/calls/watch.c \
-	%D%/calls/watch.h \
-	%D%/calls/watcher.c \
 	%D%/calls/chaos.c \
+	%D%/calls/forget_event.c \
+	%D%/calls/forget_event.h \
 	%D%/calls/history.c \
 	%D%/calls/join.c \
 	%D%/calls/join.h \
 	%D%/calls/members_write.c \
-	%D%/calls/forget_event.c \
-	%D%/calls/forget_event.h \
 	%D%/calls/native.c \
 	%D%/calls/native.h \
 	%D%/calls/native_renew.c \
@@ -127,8 +75,13 @@ libkith_query_la_SOURCES = \
 	%D%/calls/services_list.c \
 	%D%/calls/services_pick.c \
 	%D%/calls/table.c \
+	%D%/calls/watch.c \
+	%D%/calls/watch.h \
+	%D%/calls/watcher.c \
 	%D%/codec/apart.c \
 	%D%/codec/apart.h \
+	%D%/codec/digest.c \
+	%D%/codec/digest.h \
 	%D%/codec/expr.c \
 	%D%/codec/expr.h \
 	%D%/codec/expr_parse.c \
@@ -173,18 +126,52 @@ libkith_query_la_SOURCES = \
 	%D%/request/request.h \
 	%D%/request/wait.c \
 	%D%/request/wait.h \
+	%D%/services/batch.c \
+	%D%/services/batch.h \
+	%D%/services/check.c \
+	%D%/services/check.h \
+	%D%/services/check_note.c \
+	%D%/services/check_target.c \
+	%D%/services/check_target.h \
+	%D%/services/checks.c \
+	%D%/services/checks.h \
+	%D%/services/checks_in.h \
+	%D%/services/checks_keep.c \
+	%D%/services/checks_ttl.c \
+	%D%/services/checks_verdict.c \
+	%D%/services/definition.c \
+	%D%/services/definition.h \
+	%D%/services/external_rules.c \
+	%D%/services/external_rules.h \
+	%D%/services/ignored.c \
+	%D%/services/ignored.h \
+	%D%/services/meta_write.c \
+	%D%/services/meta_write.h \
+	%D%/services/offers.c \
+	%D%/services/offers.h \
+	%D%/services/offers_address.c \
+	%D%/services/offers_check.c \
+	%D%/services/offers_in.h \
+	%D%/services/offers_keep.c \
+	%D%/services/offers_queue.c \
+	%D%/services/offers_queue.h \
+	%D%/services/offers_session.c \
+	%D%/services/offers_unsigned.c \
+	%D%/services/offers_withheld.c \
+	%D%/services/owner.c \
+	%D%/services/owner.h \
 	%D%/state/absence.c \
 	%D%/state/absence.h \
 	%D%/state/changes.c \
 	%D%/state/changes.h \
-	%D%/state/feed.c \
-	%D%/state/feed.h \
 	%D%/state/decisions.c \
 	%D%/state/decisions.h \
 	%D%/state/diagnosis.c \
 	%D%/state/diagnosis.h \
 	%D%/state/expiry.c \
 	%D%/state/expiry.h \
+	%D%/state/feed.c \
+	%D%/state/feed.h \
 	%D%/state/filter.c \
 	%D%/state/filter.h \
 	%D%/state/history.c \
@@ -196,6 +183,8 @@ libkith_query_la_SOURCES = \
 	%D%/state/members.h \
 	%D%/state/metrics.c \
 	%D%/state/metrics.h \
+	%D%/state/omissions.c \
+	%D%/state/omissions.h \
 	%D%/state/problem_ids.h \
 	%D%/state/problem_report.c \
 	%D%/state/problems.c \
@@ -212,47 +201,7 @@ libkith_query_la_SOURCES = \
 	%D%/state/state.h \
 	%D%/state/status.c \
 	%D%/state/tags.c \
-	%D%/state/tags.h \
-	%D%/services/batch.c \
-	%D%/services/batch.h \
-	%D%/services/check.c \
-	%D%/services/check.h \
-	%D%/services/check_note.c \
-	%D%/services/check_target.c \
-	%D%/services/check_target.h \
-	%D%/services/ignored.c \
-	%D%/services/ignored.h \
-	%D%/services/checks.c \
-	%D%/services/checks.h \
-	%D%/services/checks_in.h \
-	%D%/services/checks_keep.c \
-	%D%/services/checks_ttl.c \
-	%D%/services/checks_verdict.c \
-	%D%/services/definition.c \
-	%D%/services/definition.h \
-	%D%/services/directory_unsigned.c \
-	%D%/services/failover.c \
-	%D%/services/failover.h \
-	%D%/services/forget.h \
-	%D%/services/families.c \
-	%D%/services/families.h \
-	%D%/services/families_lookup.c \
-	%D%/services/near.c \
-	%D%/services/near.h \
-	%D%/services/offers.c \
-	%D%/services/offers.h \
-	%D%/services/offers_address.c \
-	%D%/services/offers_check.c \
-	%D%/services/offers_in.h \
-	%D%/services/offers_keep.c \
-	%D%/services/offers_queue.c \
-	%D%/services/offers_queue.h \
-	%D%/services/offers_session.c \
-	%D%/services/offers_withheld.c \
-	%D%/services/omissions.c \
-	%D%/services/omissions.h \
-	%D%/services/owner.c \
-	%D%/services/owner.h
+	%D%/state/tags.h
 
 # HTTP, which needs jansson: an archive as well. Who answers routes of his own lists his files here.
 if HAVE_HTTP

@@ -6,7 +6,7 @@
  *	make tests/bench/bench_directory && tests/bench/bench_directory
  */
 #include "base/mem.h"
-#include "query/services/directory.h"
+#include "directory/directory.h"
 #include "unit/core/core_services.h"
 #include <stdio.h>
 #include <time.h>

@@ -3,12 +3,12 @@
  * note, and the weights in a peer's meta. */
 #include "base/check.h"
 #include "base/text.h"
+#include "directory/weights.h"
 #include "fetch/grpc.h"
 #include "fetch/request.h"
 #include "query/codec/limits.h"
 #include "query/services/check.h"
 #include "query/services/check_target.h"
-#include "query/services/weights.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* An entry of a failover list is refused with a reason, or is printed and read back unchanged. */
-#include "query/services/failover.h"
+#include "directory/failover.h"
 
 #include "base/check.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The value of a tagged address in a peer's meta. Each part that is found lies inside it. */
-#include "query/services/address.h"
+#include "directory/address.h"
 
 #include "base/bytes.h"
 #include "base/check.h"

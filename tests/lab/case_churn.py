@@ -38,7 +38,7 @@ RISING_DAYS = 4  # a tombstone lasts up to 73 hours
 NONCES_KEPT = 4096  # KITH_M1_KEPT
 PINGS_PER_S = 4  # below KITH_PINGS_RATE
 NOISE_BYTES = 6144  # the median heap varies with the evidence and the probes of the moment
-NAME_BYTES = 64  # the block of an admitted name, which stays by design; see query/services/admitted.h
+NAME_BYTES = 64  # the block of an admitted name, which stays by design; see directory/admitted.h
 
 
 class Host:

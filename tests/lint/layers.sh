@@ -14,7 +14,7 @@
 # Tools are unquoted below: libtool sets NM to a command with an option.
 : "${top_builddir:?}" "${CC:=cc}" "${NM:=nm}" "${OBJDUMP:=objdump}"
 
-all_rooms="base wire seal core lib files host agent query fetch client daemon cli nss sim"
+all_rooms="base wire seal core lib files directory host agent query fetch client daemon cli nss sim"
 pure_rooms="base wire seal core lib"
 
 # ---- the table
@@ -27,13 +27,14 @@ rooms_of() {
 	seal) echo base seal ;;
 	core) echo base wire seal core ;;
 	lib) echo base wire seal core lib ;;
-	query) echo base query ;;
+	directory) echo base directory ;;
+	query) echo base directory query ;;
 	files) echo base files ;;
 	host) echo base files host ;;
-	agent) echo base files host agent ;;
+	agent) echo base files directory host agent ;;
 	fetch) echo fetch ;;
-	daemon) echo base files host query daemon ;;
-	sim) echo base query sim ;;
+	daemon) echo base files directory host query daemon ;;
+	sim) echo base directory query sim ;;
 	client) echo base client ;;
 	nss) echo nss ;; # loaded into every program: small, and alone
 	cli) echo base wire seal files client cli ;;
@@ -49,13 +50,11 @@ doors_of() {
 	case $1 in wire | core | cli) echo kith/broadcast.h ;; esac
 	case $1 in core) echo kith/rotation.h ;; esac
 	# Inline rules of the event that the front ends send, and that the runtime applies.
-	case $1 in host) echo query/services/forget.h ;; esac
-	# The archive libkith_directory, so that an embedded member picks by kithd's own rules.
-	case $1 in agent) echo query/services/external.h query/services/grade.h ;; esac
+	case $1 in host) echo directory/forget.h ;; esac
 	case $1 in
 	wire | files) echo kith/trust.h ;; # what an authority says of another, as a structure
 	seal | core) echo kith/kith.h kith/trust.h ;;
-	lib | query | host | agent) echo 'kith/*.h' ;;
+	lib | directory | query | host | agent) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
 	# nss/domains.h: it finds the names that libnss_kith takes or refuses, by the module's own rules.
 	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h ;;
@@ -82,6 +81,7 @@ headers_of() {
 		string.h"
 	case $1 in
 	base) echo "$pure" ;;
+	directory) echo "$pure" ctype.h ;;
 	lib) echo "$pure" config.h ;; # the version
 	core) echo "$pure" uthash.h ;;
 	wire) echo "$pure" 'msgpack.h' 'msgpack/*.h' ;;
@@ -113,6 +113,7 @@ symbols_of() {
 	base | core | lib) echo "^($quiet|$memory)\$" ;;
 	wire) echo "^($quiet|$memory|msgpack_[a-z0-9_]+|ntoh[ls])\$" ;;
 	seal) echo "^($quiet|$memory|crypto_[a-z0-9_]+|sodium_[a-z0-9_]+|randombytes_buf_deterministic)\$" ;;
+	directory) echo "^($quiet|$memory|qsort|tolower|__ctype_tolower_loc)\$" ;;
 	query) echo . ;;
 	esac
 }
@@ -221,6 +222,10 @@ symbol_faults() {
 	shift
 	# shellcheck disable=SC2046
 	defined_in $(rooms_of "$room") >"$tmp/defined"
+	if [ "$room" = directory ]; then # it reads its node through the public functions
+		grep -o 'kith_[a-z0-9_]*' "$top_srcdir/src/lib/libkith.map" |
+			sort -u -o "$tmp/defined" - "$tmp/defined"
+	fi
 	$NM -u "$@" 2>/dev/null | awk 'NF == 2 { print $2 }' | sort -u |
 		comm -23 - "$tmp/defined" >"$tmp/outside"
 	grep -vE "$(symbols_of "$room")" "$tmp/outside" |
@@ -323,7 +328,7 @@ if [ -f "$top_builddir/.libs/libkith_http.a" ] && [ -z "$SANITIZER" ]; then
 	silent "HTTP does no I/O" symbol_faults query "$top_builddir/.libs/libkith_http.a"
 fi
 
-for room in $pure_rooms query; do
+for room in $pure_rooms directory query; do
 	archive=$top_builddir/.libs/libkith_$room.a
 	if [ -n "$SANITIZER" ]; then
 		skip "$room uses only what it may" "by design: a sanitizer adds symbols of its own"
@@ -391,6 +396,10 @@ mutant query asks <<'C'
 int open(const char *, int, ...);
 int query_open(void); int query_open(void) { return open("/", 0); }
 C
+mutant directory upward <<'C'
+#include "query/services/offers.h"
+const void *directory_first(void); const void *directory_first(void) { return kith_offers_at(0, 0); }
+C
 mutant core counter <<'C'
 static int calls;
 int core_count(void); int core_count(void) { return ++calls; }
@@ -420,6 +429,8 @@ loud "a seal that draws entropy is caught" symbol_faults seal "$tmp/entropy2.o"
 loud "a seal that makes keys from entropy is caught" symbol_faults seal "$tmp/keypair.o"
 loud "a wire that uses the allocating decoder is caught" symbol_faults wire "$tmp/decoder.o"
 loud "a query that opens a file is caught" symbol_faults query "$tmp/asks.o"
+loud "a directory that uses query is caught by its include" include_faults directory "$tmp/src"
+loud "a directory that uses query is caught by its symbol" symbol_faults directory "$tmp/upward.o"
 loud "a core with a static counter is caught" global_faults "$tmp/counter.o"
 loud "a base that includes core is caught" include_faults base "$tmp/src"
 loud "a header that comes late is caught" order_faults base "$tmp/src"

@@ -24,6 +24,7 @@ include %D%/host.mk
 include %D%/agent.mk
 include %D%/nss.mk
 include %D%/query.mk
+include %D%/directory.mk
 include %D%/daemon.mk
 include %D%/cli.mk
 include %D%/client.mk

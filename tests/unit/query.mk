@@ -37,18 +37,13 @@ unit_tests += \
 	%D%/query/calls/test_query_table \
 	%D%/query/services/test_query_check_note \
 	%D%/query/services/test_query_checks \
-	%D%/query/services/test_query_routing \
 	%D%/query/services/test_query_definition \
-	%D%/query/services/test_query_directory \
-	%D%/query/services/test_query_incremental \
-	%D%/query/services/test_query_names \
-	%D%/query/services/test_query_ranked \
 	%D%/query/services/test_query_offers \
 	%D%/query/services/test_query_offers_check \
 	%D%/query/services/test_query_offers_keep \
 	%D%/query/services/test_query_offers_queue
 
-EXTRA_DIST += %D%/query/services/grade_fixture.h %D%/query/services/offers_fixture.h
+EXTRA_DIST += %D%/query/services/offers_fixture.h
 
 tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
@@ -56,13 +51,8 @@ tests_unit_query_calls_test_query_changes_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_check_note_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_checks_LDADD = $(query_ldadd)
 tests_unit_query_request_test_query_conn_LDADD = $(query_ldadd)
-tests_unit_query_services_test_query_routing_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
-tests_unit_query_services_test_query_directory_LDADD = $(query_ldadd)
-tests_unit_query_services_test_query_names_LDADD = $(query_ldadd)
 # This one reads a real node.
-tests_unit_query_services_test_query_incremental_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
-tests_unit_query_services_test_query_ranked_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_expr_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_filter_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_isolation_LDADD = $(query_ldadd)
@@ -140,16 +130,6 @@ tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_memo_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
 
-if HAVE_HTTP
-unit_tests += %D%/query/services/test_query_alone
-tests_unit_query_services_test_query_alone_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
-unit_tests += %D%/query/services/test_query_families
-tests_unit_query_services_test_query_families_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
-unit_tests += %D%/query/services/test_query_grade
-tests_unit_query_services_test_query_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
-unit_tests += %D%/query/services/test_query_memo
-tests_unit_query_services_test_query_memo_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
-endif
 endif
 
 unit_tests += %D%/query/state/test_query_feed

@@ -2,7 +2,7 @@
 /* Reads the [failover.NAME] sections. A later file replaces a list, because its order matters. */
 #include "daemon/config/conf_in.h"
 #include "base/text.h"
-#include "query/services/failover.h"
+#include "directory/failover.h"
 
 #include <ctype.h>
 #include <stdlib.h>

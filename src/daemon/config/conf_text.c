@@ -22,7 +22,7 @@ static void clean_section(const char *section, char out[SECTION_SIZE])
 	if (dot != NULL && (kith_conf_is_service(name) || kith_conf_is_failover(name))) {
 		char *service = kith_ini_unquote(kith_ini_trim(dot + 1));
 
-		kith_definition_trim_name(service);
+		kith_text_trim_name(service);
 		memmove(dot + 1, service, strlen(service) + 1);
 	}
 	memcpy(out, name, strlen(name) + 1);

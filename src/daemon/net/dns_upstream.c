@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "directory/directory.h"
 #include "host/clock.h"
-#include "query/services/directory.h"
 #include "query/front/dns/dns_forward.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/time.h"
-#include "query/services/signers.h"
+#include "directory/signers.h"
 #include "query/state/members.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/broadcast/inquiry.h"
 
+#include "directory/signers.h"
 #include "query/broadcast/sending.h"
-#include "query/services/signers.h"
 
 enum { WITNESSES_MAX = 16, FIRST_TIMEOUT_MS = 1000, TIMEOUT_MS_MAX = 4000 };
 #define PATIENCE_US (30 * KITH_SECOND) /* outlasts the detection of a dead witness */

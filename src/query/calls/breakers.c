@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* The row kith.report, which feeds the circuit breakers. */
 #include "base/addr.h"
+#include "directory/aliases.h"
+#include "directory/failover.h"
+#include "directory/grade.h"
 #include "query/calls/services.h"
-#include "query/services/aliases.h"
-#include "query/services/failover.h"
-#include "query/services/grade.h"
 #include "query/state/decisions.h"
 #include "query/state/members.h"
 

@@ -7,8 +7,8 @@
 #ifndef KITH_QUERY_FORGET_EVENT_H
 #define KITH_QUERY_FORGET_EVENT_H
 
+#include "directory/forget.h"
 #include "query/request/request.h"
-#include "query/services/forget.h"
 
 /* Returns 0, KITH_ECERT if this host is not allowed to, or an error of kith_node_user_event(). The
  * caller checks r->may_broadcast. */

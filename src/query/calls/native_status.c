@@ -3,11 +3,11 @@
 #include "base/addr.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "directory/grade.h"
 #include "query/calls/native.h"
-#include "query/services/grade.h"
-#include "query/services/omissions.h"
-#include "query/state/problems.h"
 #include "query/codec/when.h"
+#include "query/state/omissions.h"
+#include "query/state/problems.h"
 
 #include <string.h>
 

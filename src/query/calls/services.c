@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/calls/services.h"
 #include "base/shell.h"
+#include "directory/signers.h"
 #include "query/request/access.h"
 #include "query/request/conn.h"
 #include "query/services/offers_queue.h"
 #include "query/services/owner.h"
-#include "query/services/signers.h"
 
 #include <string.h>
 

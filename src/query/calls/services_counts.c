@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* The call kith.counts: how many instances of each service are usable. */
 #include "base/glob.h"
+#include "directory/grade.h"
 #include "query/calls/services.h"
-#include "query/services/grade.h"
 
 /* The order of the reply, so that its limit cuts off the healthy services first. */
 enum share { NONE_USABLE, SOME_USABLE, ALL_USABLE, SHARES };

@@ -2,8 +2,8 @@
 /* The calls kith.failover and kith.failovers. */
 #include "query/calls/services.h"
 #include "base/text.h"
+#include "directory/failover.h"
 #include "query/request/wait.h"
-#include "query/services/failover.h"
 
 /* Writes up to `most` instances of an entry. Returns how many it has. */
 static uint32_t write_instances(struct kith_request *r, const struct kith_failover_entry *e,

@@ -2,9 +2,9 @@
 /* The row kith.pick: which instances of a service a key belongs to (base/rendezvous.h). */
 #include "query/calls/services.h"
 #include "base/rendezvous.h"
+#include "directory/external.h"
+#include "directory/grade.h"
 #include "query/request/wait.h"
-#include "query/services/external.h"
-#include "query/services/grade.h"
 #include "query/state/filter.h"
 
 static void answer(struct kith_request *r, const struct kith_selection *selection,

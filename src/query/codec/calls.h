@@ -43,7 +43,7 @@
  *	"seeds": [{"addr","result" (KITH_CALL_SEEDS)|null: not tried,"message","age_ms"|null,
  *		"attempts"}]
  *	"daemon": {"config_path","state_dir","started"}
- *	"omitted_addrs": [{"node","message","hint"}]; see query/services/omissions.h
+ *	"omitted_addrs": [{"node","message","hint"}]; see query/state/omissions.h
  *	"problems": [{"code","member": name|null,"since"|null,"message","hint","note":bool}]; a note
  *		does not change the state: strangers' packets are one (KITH_CALL_DROPPED), and anybody
  *		can send them; that this host is drained is another
@@ -144,8 +144,8 @@
  *		"addrs":[text] (its own, else the member's; without port),"port"|null,"ports":{text:number},
  *		"tags":[text],"meta":{text:text},"weight","health" (kith_service_health_name),
  *		"health_since"|null,"note","maintenance":bool (drained),"usable":bool,
- *		"grade","reason" (query/services/grade.h),"rtt_us" (estimated, to its member)|null}
- *		An instance from the last knowledge (query/services/alone.h) adds "stale":true.
+ *		"grade","reason" (directory/grade.h),"rtt_us" (estimated, to its member)|null}
+ *		An instance from the last knowledge (directory/alone.h) adds "stale":true.
  *		Only where they apply: "steady":false (it is in the answer, but gets no keys),
  *		"external":{"checkers" (live ones),"healthy"},
  *		"breaker":{"state":"open"|"held"|"trial","reason","since","left_ms"}

@@ -1,27 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/digest.h"
 
-#include "base/rng.h"
-
 #include <string.h>
-
-static uint64_t add(uint64_t digest, uint64_t word)
-{
-	return kith_rng_mix(kith_rng_mix(digest + 1) ^ word);
-}
-
-uint64_t kith_digest_bytes(uint64_t digest, struct kith_bytes bytes)
-{
-	digest = add(digest, bytes.len);
-	for (size_t i = 0; i < bytes.len; i++)
-		digest = add(digest, bytes.p[i]);
-	return digest;
-}
-
-uint64_t kith_digest_text(uint64_t digest, const char *text)
-{
-	return kith_digest_bytes(digest, kith_bytes_of(text));
-}
 
 uint64_t kith_digest_value(uint64_t digest, struct kith_value value, const char *except)
 {
@@ -49,5 +29,5 @@ uint64_t kith_digest_value(uint64_t digest, struct kith_value value, const char 
 	} else if (!kith_value_u64(value, &word) && kith_value_bool(value, &flag)) {
 		word = flag;
 	}
-	return add(add(digest, kith_value_type(value)), word);
+	return kith_digest_word(kith_digest_word(digest, kith_value_type(value)), word);
 }

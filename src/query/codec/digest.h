@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * 64-bit digests that detect a client's mistakes; they do not resist an attacker.
- * The file of idempotency keys stores them, so the results must never change.
- */
+/* Extends a digest of base/digest.h by a parsed value. */
 #ifndef KITH_QUERY_DIGEST_H
 #define KITH_QUERY_DIGEST_H
 
+#include "base/digest.h"
 #include "query/codec/tree.h"
 
-/* Each function extends `digest`; start with 0. */
-uint64_t kith_digest_bytes(uint64_t digest, struct kith_bytes bytes);
-uint64_t kith_digest_text(uint64_t digest, const char *text);
 /* Ignores the order of map keys, and the top-level key `except` ("" for none). */
 uint64_t kith_digest_value(uint64_t digest, struct kith_value value, const char *except);
 

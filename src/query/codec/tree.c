@@ -372,10 +372,3 @@ struct kith_value kith_value_get(struct kith_value map, const char *key)
 			found = value;
 	return found;
 }
-
-bool kith_bytes_are(struct kith_bytes b, const char *text)
-{
-	size_t len = strlen(text);
-
-	return b.len == len && (len == 0 || memcmp(b.p, text, len) == 0);
-}

@@ -86,7 +86,4 @@ bool kith_value_next(struct kith_value_walk *walk, struct kith_value *item);
 bool kith_value_pair(struct kith_value_walk *walk, struct kith_bytes *key,
 		     struct kith_value *value);
 
-/* Whether bytes and a C string are the same text. */
-bool kith_bytes_are(struct kith_bytes b, const char *text);
-
 #endif

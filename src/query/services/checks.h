@@ -18,10 +18,9 @@
 #ifndef KITH_QUERY_CHECKS_H
 #define KITH_QUERY_CHECKS_H
 
+#include "directory/external.h"
 #include "query/services/check.h"
 
-/* The note of a service whose health is still the initial one of its check. */
-#define KITH_CHECKS_UNCHECKED "not checked yet"
 /* Replaces KITH_CHECKS_UNCHECKED after the first pass, until check.passes is reached. */
 #define KITH_CHECKS_RISING "waiting for more passes"
 #define KITH_CHECKS_EXPIRED "TTL expired"

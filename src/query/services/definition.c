@@ -3,9 +3,9 @@
 #include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "query/services/external.h"
-#include "query/services/meta.h"
-#include "query/services/weights.h"
+#include "directory/weights.h"
+#include "query/services/external_rules.h"
+#include "query/services/meta_write.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -406,19 +406,6 @@ static int read_values(struct reading *g, struct kith_value map)
 	return rc;
 }
 
-void kith_definition_trim_name(char *name)
-{
-	const char *start = name + strspn(name, " ");
-	size_t len = strlen(start);
-
-	while (len > 0 && (start[len - 1] == ' ' || start[len - 1] == '.'))
-		len--;
-	if (len == 0)
-		return;
-	memmove(name, start, len);
-	memset(name + len, 0, strlen(name + len));
-}
-
 static int read_all(struct kith_value map, struct kith_definition *out, bool is_configured, char *why,
 		    size_t size)
 {
@@ -435,7 +422,7 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 		memcpy(d.id, d.name, sizeof(d.name));
 	/* The id keeps the client's spelling, because the client deregisters with it. */
 	if (rc == 0 && !is_configured)
-		kith_definition_trim_name(d.name);
+		kith_text_trim_name(d.name);
 	if (rc == 0)
 		rc = read_text(&g, map, "id", 1, KITH_SERVICE_ID_MAX, d.id);
 	if (rc == 0)

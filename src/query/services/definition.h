@@ -117,7 +117,5 @@ const char *kith_definition_change(const struct kith_definition *old, const stru
 /* {text: number} of named ports, [text] of addresses or tags, as the node has them. */
 void kith_write_ports(struct kith_writer *w, struct kith_bytes ports);
 void kith_write_texts(struct kith_writer *w, struct kith_bytes texts);
-/* Removes surrounding blanks and trailing dots, which hide a name from DNS. Never empties it. */
-void kith_definition_trim_name(char *name);
 
 #endif

@@ -225,4 +225,9 @@ bool kith_offers_added_entry(const struct kith_offers *o, uint64_t since, struct
 KITH_MUST_USE int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes entry,
 				      char about[KITH_SERVICE_ID_MAX + 1]);
 
+struct kith_directory;
+/* Lists the local node and its services although the node cannot start and sign them. Each call
+ * refreshes them; it has no effect once the node has started. */
+void kith_directory_list_unsigned(struct kith_directory *d, const struct kith_offers *local);
+
 #endif

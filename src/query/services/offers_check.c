@@ -4,9 +4,9 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "query/services/external.h"
+#include "directory/external.h"
+#include "directory/meta.h"
 #include "query/services/ignored.h"
-#include "query/services/meta.h"
 
 #include <string.h>
 

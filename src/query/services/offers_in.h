@@ -13,7 +13,7 @@
 #ifndef KITH_QUERY_OFFERS_IN_H
 #define KITH_QUERY_OFFERS_IN_H
 
-#include "query/services/address.h"
+#include "directory/address.h"
 #include "query/services/offers.h"
 
 /* The member's addresses, as the services that are registered at this host's names publish them. */

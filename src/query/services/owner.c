@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/owner.h"
 #include "base/text.h"
-#include "query/services/address.h"
-#include "query/services/directory.h"
-#include "query/services/meta.h"
+#include "directory/address.h"
+#include "directory/directory.h"
+#include "directory/meta.h"
 
 #include <string.h>
 

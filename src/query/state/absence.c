@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/absence.h"
 
-#include "query/services/signers.h"
+#include "directory/signers.h"
 #include "query/state/diagnosis.h"
 
 /* Peers see a host's drain only in its services, so a host without services is never drained. */

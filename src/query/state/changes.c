@@ -2,8 +2,8 @@
 #include "query/state/changes.h"
 
 #include "base/mem.h"
-#include "query/services/failover.h"
-#include "query/services/grade.h"
+#include "directory/failover.h"
+#include "directory/grade.h"
 #include "query/state/filter.h"
 #include "query/state/members.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/decisions.h"
 #include "base/text.h"
+#include "directory/grade.h"
+#include "directory/review.h"
 #include "query/state/changes.h"
-#include "query/services/grade.h"
-#include "query/services/review.h"
 
 #include <string.h>
 

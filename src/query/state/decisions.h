@@ -10,7 +10,7 @@ void kith_changes_service(struct kith_app *s, const struct kith_event *e);
 /* Passes the new state of a breaker to the answers, the watchers and the daemon. Returns its
  * instance, or NULL if that is gone. */
 const struct kith_offer *kith_decisions_breaker(struct kith_app *s, const struct kith_breaker *b);
-/* Reports the changes that have no event of their own (query/services/review.h), and the breakers'
+/* Reports the changes that have no event of their own (directory/review.h), and the breakers'
  * trials. */
 void kith_decisions_tick(struct kith_app *s);
 kith_us kith_decisions_deadline(const struct kith_app *s);

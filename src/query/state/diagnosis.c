@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/diagnosis.h"
 
-#include "query/services/signers.h"
+#include "directory/signers.h"
 #include "query/state/expiry.h"
 #include "query/state/members.h"
 

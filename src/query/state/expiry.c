@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "query/services/signers.h"
+#include "directory/signers.h"
 #include "query/state/members.h"
 
 #include <string.h>

@@ -11,8 +11,8 @@
 #ifndef KITH_QUERY_FEED_H
 #define KITH_QUERY_FEED_H
 
+#include "directory/ranked.h"
 #include "query/codec/expr.h"
-#include "query/services/ranked.h"
 #include "query/state/state.h"
 
 enum {

@@ -3,8 +3,8 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/text.h"
-#include "query/services/grade.h"
-#include "query/services/meta.h"
+#include "directory/grade.h"
+#include "directory/meta.h"
 #include "query/state/changes.h"
 #include "query/state/state.h"
 

@@ -10,7 +10,7 @@
 #ifndef KITH_QUERY_FILTER_H
 #define KITH_QUERY_FILTER_H
 
-#include "query/services/directory.h"
+#include "directory/directory.h"
 #include "query/codec/expr.h"
 #include "query/codec/tree.h"
 

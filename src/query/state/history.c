@@ -2,7 +2,7 @@
 /* Turns the node's events into entries of the history, each with its reason. */
 #include "query/state/history.h"
 #include "base/text.h"
-#include "query/services/grade.h"
+#include "directory/grade.h"
 #include "query/state/absence.h"
 #include "query/state/changes.h"
 #include "query/state/diagnosis.h"

@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "base/time.h"
-#include "query/services/signers.h"
+#include "directory/signers.h"
 
 #include <stdlib.h>
 

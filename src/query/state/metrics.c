@@ -3,9 +3,9 @@
 #include "base/bytes.h"
 #include "base/histogram.h"
 #include "base/text.h"
+#include "directory/grade.h"
+#include "directory/signers.h"
 #include "query/codec/when.h"
-#include "query/services/grade.h"
-#include "query/services/signers.h"
 #include "query/state/members.h"
 #include "query/state/problems.h"
 

@@ -3,9 +3,9 @@
 #include "base/addr.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "directory/signers.h"
 #include "query/codec/apart.h"
 #include "query/codec/limits.h"
-#include "query/services/signers.h"
 #include "query/state/diagnosis.h"
 #include "query/state/members.h"
 

@@ -2,7 +2,7 @@
 /* The problems of kith status that concern renewers and delegations. */
 #include "query/state/problems.h"
 
-#include "query/services/signers.h"
+#include "directory/signers.h"
 
 #include <stdio.h>
 

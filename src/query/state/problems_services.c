@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The problems of health checks and services. They are notes, because kith itself works. */
-#include "query/services/grade.h"
+#include "directory/grade.h"
 #include "query/state/problems.h"
 
 #include <stdio.h>

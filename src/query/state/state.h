@@ -4,11 +4,11 @@
 #define KITH_QUERY_STATE_H
 
 #include "base/list.h"
+#include "directory/directory.h"
+#include "directory/near.h"
 #include "query/codec/limits.h"
 #include "query/codec/out.h"
 #include "query/codec/tree.h"
-#include "query/services/directory.h"
-#include "query/services/near.h"
 #include "query/services/offers.h"
 #include "query/state/history.h"
 #include "query/state/retries.h"

@@ -8,8 +8,8 @@
  * answer is incomplete if it lacks a reachable instance whose daemon runs.
  */
 #include "base/time.h"
-#include "query/services/grade.h"
-#include "query/services/review.h"
+#include "directory/grade.h"
+#include "directory/review.h"
 #include "sim/experiments/experiment.h"
 #include "sim/world/claims.h"
 #include "sim/world/faults.h"

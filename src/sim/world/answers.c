@@ -2,7 +2,7 @@
 #include "sim/world/answers.h"
 
 #include "base/mem.h"
-#include "query/services/grade.h"
+#include "directory/grade.h"
 #include "sim/common/hash.h"
 #include "sim/world/report.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * sim/world/answers.h: the instances that a host's answers hold, as kithd selects them
- * (query/services/grade.h), and how often each has entered or left.
+ * (directory/grade.h), and how often each has entered or left.
  */
 #ifndef KITH_SIM_ANSWERS_H
 #define KITH_SIM_ANSWERS_H

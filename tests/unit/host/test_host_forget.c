@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The event that makes every host forget a member, on a fake node. */
+#include "directory/forget.h"
 #include "host/forget.h"
-#include "query/services/forget.h"
 #include "support/fake_node.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,12 +3,12 @@
  * query/front/consul/consul_address.h: a service's Address and TaggedAddresses, in both directions.
  *
  * A tagged address on the service's host is a named port. Unless it is the service's own address,
- * its text also goes into the meta; see query/services/address.h.
+ * its text also goes into the meta; see directory/address.h.
  */
 #ifndef KITH_QUERY_CONSUL_ADDRESS_H
 #define KITH_QUERY_CONSUL_ADDRESS_H
 
-#include "query/services/directory.h"
+#include "directory/directory.h"
 #include "query/services/offers.h"
 
 /* The fields of a registration that kith.register lacks. */

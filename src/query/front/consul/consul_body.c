@@ -3,10 +3,10 @@
 #include "base/addr.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "query/front/consul/consul_body_in.h"
-#include "query/codec/json.h"
+#include "directory/address.h"
 #include "query/calls/native.h"
-#include "query/services/address.h"
+#include "query/codec/json.h"
+#include "query/front/consul/consul_body_in.h"
 
 #include <string.h>
 

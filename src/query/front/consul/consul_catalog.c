@@ -2,12 +2,12 @@
 /* Who is there and what they offer, as Consul's catalogue tells it. */
 #include "query/front/consul/consul.h"
 #include "base/text.h"
+#include "directory/failover.h"
+#include "query/codec/json.h"
 #include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_route.h"
 #include "query/front/consul/consul_walk.h"
-#include "query/codec/json.h"
 #include "query/request/wait.h"
-#include "query/services/failover.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 #include "query/front/consul/consul_external.h"
 #include "base/addr.h"
 #include "base/mem.h"
+#include "directory/address.h"
 #include "query/front/consul/consul_body_in.h"
 #include "query/request/change.h"
-#include "query/services/address.h"
 
 #include <string.h>
 

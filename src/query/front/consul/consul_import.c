@@ -2,6 +2,7 @@
 /* The call kith.import: registers the services and checks of Consul's HCL and JSON files. */
 #include "base/mem.h"
 #include "base/text.h"
+#include "directory/directory.h"
 #include "query/calls/services.h"
 #include "query/codec/hcl_read.h"
 #include "query/codec/json.h"
@@ -10,7 +11,6 @@
 #include "query/front/consul/consul_body.h"
 #include "query/front/consul/consul_word.h"
 #include "query/services/batch.h"
-#include "query/services/directory.h"
 #include "query/services/ignored.h"
 
 #include <stdio.h>

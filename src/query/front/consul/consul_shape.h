@@ -16,7 +16,7 @@
 #ifndef KITH_QUERY_CONSUL_SHAPE_H
 #define KITH_QUERY_CONSUL_SHAPE_H
 
-#include "query/services/grade.h"
+#include "directory/grade.h"
 #include "query/codec/out.h"
 
 /* One check in the order in which Consul's clients weigh them: the worst is that of the whole. */

@@ -2,8 +2,8 @@
 #include "query/front/consul/consul_walk.h"
 
 #include "base/bytes.h"
+#include "directory/tally.h"
 #include "query/codec/json.h"
-#include "query/services/tally.h"
 
 struct walk {
 	struct kith_consul_ask *ask;

@@ -4,15 +4,15 @@
  * clock; the host has the sockets, and says what time it is.
  *
  *	query --dns_wire--> question --dns_name--> meaning --dns_answer, dns_service--> records
- *	--dns_wire--> answer; what the records say is in the directory (query/services/directory.h)
+ *	--dns_wire--> answer; what the records say is in the directory (directory/directory.h)
  *
  * It writes one answer at a time, in one buffer. The directory keeps and bounds the selections of instances
- * (query/services/memo.h), so each directory may have only one DNS. kith-dns(7) describes the answers.
+ * (directory/memo.h), so each directory may have only one DNS. kith-dns(7) describes the answers.
  */
 #ifndef KITH_QUERY_DNS_H
 #define KITH_QUERY_DNS_H
 
-#include "query/services/directory.h"
+#include "directory/directory.h"
 #include "query/front/dns/dns_name.h"
 #include "query/state/host.h"
 

@@ -3,7 +3,7 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/check.h"
-#include "query/services/directory.h"
+#include "directory/directory.h"
 
 #include <string.h>
 

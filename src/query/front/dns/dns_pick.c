@@ -3,8 +3,8 @@
 #include "base/bytes.h"
 #include "base/cur.h"
 #include "base/mem.h"
+#include "directory/memo.h"
 #include "query/front/dns/dns_name.h"
-#include "query/services/memo.h"
 
 #include <string.h>
 

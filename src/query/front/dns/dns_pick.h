@@ -14,9 +14,9 @@
 #define KITH_QUERY_DNS_PICK_H
 
 #include "base/rng.h"
+#include "directory/grade.h"
+#include "directory/near.h"
 #include "query/front/dns/dns.h"
-#include "query/services/grade.h"
-#include "query/services/near.h"
 
 /* What is asked for. */
 struct kith_dns_wanted {

@@ -3,9 +3,9 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/text.h"
+#include "directory/address.h"
+#include "directory/targets.h"
 #include "query/front/dns/dns_record.h"
-#include "query/services/address.h"
-#include "query/services/targets.h"
 
 #include <stdlib.h>
 #include <string.h>

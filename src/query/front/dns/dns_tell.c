@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "query/front/dns/dns_answer.h"
 #include "query/front/dns/dns_record.h"
-#include "query/services/omissions.h"
+#include "query/state/omissions.h"
 
 #include <ldns/ldns.h>
 #include <stdlib.h>

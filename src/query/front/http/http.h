@@ -40,13 +40,13 @@
 #define KITH_QUERY_HTTP_H
 
 #include "base/list.h"
+#include "directory/directory.h"
 #include "query/calls/watch.h"
 #include "query/codec/buf.h"
-#include "query/services/directory.h"
 #include "query/codec/out.h"
-#include "query/request/change.h"
 #include "query/codec/tree.h"
 #include "query/front/http/http_cache.h"
+#include "query/request/change.h"
 
 #define KITH_HTTP_JSON "application/json"
 #define KITH_HTTP_TEXT "text/plain; charset=utf-8"

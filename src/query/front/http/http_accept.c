@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http_accept.h"
-#include "query/services/directory.h"
+#include "directory/directory.h"
 
 #include <string.h>
 

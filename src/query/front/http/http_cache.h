@@ -12,7 +12,7 @@
 #define KITH_QUERY_HTTP_CACHE_H
 
 #include "base/list.h"
-#include "query/services/ranked.h"
+#include "directory/ranked.h"
 
 #include <kith/types.h>
 

@@ -4,7 +4,7 @@
 
 #include "base/addr.h"
 #include "base/mem.h"
-#include "query/services/address.h"
+#include "directory/address.h"
 #include "support/fake_node.h"
 #include "support/http_world.h"
 #include <setjmp.h>

@@ -8,7 +8,7 @@
 
 struct kith_ranked *uncounted_at(struct kith_ranked *set, uint32_t rank);
 #define kith_ranked_at uncounted_at
-#include "query/services/ranked.c" /* NOLINT(bugprone-suspicious-include) */
+#include "directory/ranked.c" /* NOLINT(bugprone-suspicious-include) */
 #undef kith_ranked_at
 
 enum { SMALL = 140, LARGE = 2 * SMALL, NAMES = 20, CHANGES = 4 };

@@ -1,0 +1,381 @@
+/* SPDX-License-Identifier: ISC */
+#include "directory/directory_in.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "directory/aliases.h"
+#include "directory/families_in.h"
+#include "directory/grade.h"
+#include "directory/memo.h"
+#include "directory/review.h"
+#include "directory/weights.h"
+
+/* --- orders --- */
+
+static struct kith_listed_offer *listed(struct kith_ranked *item)
+{
+	return KITH_CONTAINER(item, struct kith_listed_offer, in_directory);
+}
+
+static struct kith_listed_offer *owned(struct kith_ranked *item)
+{
+	return KITH_CONTAINER(item, struct kith_listed_offer, in_owner);
+}
+
+int kith_directory_order(const struct kith_service *x, const struct kith_service *y)
+{
+	int order = kith_fold_compare(x->name, y->name);
+
+	if (order == 0)
+		order = kith_bytes_compare(x->name, y->name);
+	if (order == 0)
+		order = strcmp(x->node, y->node);
+	if (order == 0)
+		order = memcmp(&x->owner, &y->owner, sizeof(x->owner));
+	return order != 0 ? order : kith_bytes_compare(x->id, y->id);
+}
+
+/* The key breaks ties, so that the order is total whatever ids a peer signs. */
+static int order_in_directory(const void *service, struct kith_ranked *item)
+{
+	const struct kith_service *x = service, *y = &listed(item)->offer.service;
+	const int order = kith_directory_order(x, y);
+
+	return order != 0 ? order : memcmp(x->key, y->key, sizeof(x->key));
+}
+
+static int order_in_owner(const void *key, struct kith_ranked *item)
+{
+	const struct kith_service *s = &owned(item)->offer.service;
+
+	return memcmp(key, s->key, sizeof(s->key));
+}
+
+static int match_name(const void *name, struct kith_ranked *item)
+{
+	return kith_fold_compare(*(const struct kith_bytes *)name,
+				 listed(item)->offer.service.name);
+}
+
+/* --- storing --- */
+
+static bool is_same_instance(const struct kith_service *a, const struct kith_service *b)
+{
+	return kith_bytes_equal(a->name, b->name) && kith_bytes_equal(a->id, b->id);
+}
+
+/* The record's own weight follows its health. */
+static uint16_t passing_weight(const struct kith_service *s)
+{
+	return kith_weights_of(s->meta, (struct kith_weights){s->weight, 1}).passing;
+}
+
+static bool has_same_place(const struct kith_listed_offer *e, const struct kith_service *s)
+{
+	return e->offer.service.port == s->port &&
+	       kith_bytes_equal(kith_listed_offer_addrs(e), s->addrs);
+}
+
+static bool has_same_definition(const struct kith_service *a, const struct kith_service *b)
+{
+	return passing_weight(a) == passing_weight(b) && kith_bytes_equal(a->ports, b->ports) &&
+	       kith_bytes_equal(a->tags, b->tags) && kith_bytes_equal(a->meta, b->meta);
+}
+
+static bool has_same_content(const struct kith_service *a, const struct kith_service *b)
+{
+	return a->maintenance == b->maintenance && a->health == b->health &&
+	       a->weight == b->weight && a->health_since == b->health_since &&
+	       kith_bytes_equal(a->note, b->note) && has_same_definition(a, b);
+}
+
+/* Drops all that queries have derived from the entry. */
+static void forget(struct kith_directory *d, struct kith_listed_offer *e)
+{
+	struct kith_ranked *set = d->sets.offers;
+
+	kith_sieves_forget(d, e);
+	kith_aliases_forget(d, e);
+	kith_memos_drop(d, e->name);
+	if (e->in_directory.marks != 0)
+		kith_ranked_mark(set, kith_ranked_below(set, order_in_directory, &e->offer.service),
+				 UINT16_MAX, false);
+}
+
+static void touch(struct kith_directory *d, struct kith_listed_member *owner,
+		  struct kith_listed_offer *e)
+{
+	forget(d, e);
+	d->last.services = kith_directory_pending(d);
+	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
+	kith_routing_note(d, e->name, &e->offer);
+	kith_listed_member_enqueue(d, &owner->member.mid);
+	if (d->on_touch != NULL)
+		d->on_touch(d->on_touch_ctx, &owner->member.mid, &e->offer.service);
+}
+
+/* Copies the service into an entry that has space for its texts. The caller sets its addrs. */
+static void fill(const struct kith_directory *d, const struct kith_listed_member *owner,
+		 struct kith_listed_offer *e, const struct kith_service *s)
+{
+	struct kith_service *copy = &e->offer.service;
+	uint8_t *at = e->texts;
+
+	*copy = *s;
+	copy->node = owner->member.name;
+	copy->zone = owner->member.zone;
+	e->addrs_len = (uint16_t)kith_listed_copy(&at, s->addrs).len;
+	copy->name = kith_listed_copy(&at, s->name);
+	copy->id = kith_listed_copy(&at, s->id);
+	copy->note = kith_listed_copy(&at, s->note);
+	copy->ports = kith_listed_copy(&at, s->ports);
+	copy->tags = kith_listed_copy(&at, s->tags);
+	copy->meta = kith_listed_copy(&at, s->meta);
+	copy->unconfirmed |= owner->tenure.is_replaced;
+	e->offer.member = &owner->member;
+	e->offer.memory = (uint8_t)kith_alone_memory(&d->alone, owner);
+	e->scan = d->scans;
+}
+
+static struct kith_listed_offer *allocate(struct kith_directory *d, const struct kith_service *s)
+{
+	const size_t texts_len = s->name.len + s->id.len + s->note.len + s->addrs.len +
+				 s->ports.len + s->tags.len + s->meta.len;
+	struct kith_listed_offer *e = kith_mem_new(d->alloc, 1, sizeof(*e) + texts_len);
+
+	if (e == NULL)
+		return NULL;
+	e->name = kith_name_group_join(d, &d->sets.service_names, s->name);
+	if (e->name != NULL)
+		return e;
+	kith_mem_free(d->alloc, e);
+	return NULL;
+}
+
+static void discard(struct kith_directory *d, struct kith_listed_member *owner,
+		    struct kith_listed_offer *e)
+{
+	forget(d, e);
+	kith_ranked_remove(&d->sets.offers, order_in_directory, &e->offer.service);
+	kith_ranked_remove(&owner->offers, order_in_owner, e->offer.service.key);
+	kith_routing_drop(e->name, &e->offer);
+	kith_name_group_leave(d, &d->sets.service_names, e->name);
+	kith_mem_free(d->alloc, e);
+}
+
+static void withdraw(struct kith_directory *d, struct kith_listed_member *owner,
+		     struct kith_listed_offer *e)
+{
+	touch(d, owner, e);
+	d->last.names = d->last.services_removed = kith_directory_pending(d);
+	discard(d, owner, e);
+}
+
+struct kith_listed_offer *kith_listed_offer_find(const struct kith_listed_member *owner,
+						 const uint8_t *key)
+{
+	struct kith_ranked *item = kith_ranked_find(owner->offers, order_in_owner, key);
+
+	return item != NULL ? owned(item) : NULL;
+}
+
+int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *owner,
+			  const struct kith_service *s)
+{
+	struct kith_listed_offer *old = kith_listed_offer_find(owner, s->key), *e;
+	const bool is_update = old != NULL && is_same_instance(&old->offer.service, s);
+	const bool stays = is_update && has_same_place(old, s);
+	const bool has_recovered = stays && (old->offer.service.health > s->health ||
+					     old->offer.service.maintenance > s->maintenance);
+
+	if (stays && has_same_content(&old->offer.service, s)) {
+		const struct kith_bytes addrs = old->offer.service.addrs;
+
+		fill(d, owner, old, s);
+		old->offer.service.addrs = addrs;
+		return 0;
+	}
+	e = allocate(d, s);
+	if (e == NULL)
+		return KITH_ENOMEM;
+	if (!stays || !has_same_definition(&old->offer.service, s))
+		d->last.names = kith_directory_pending(d);
+	if (is_update) {
+		kith_review_inherit(&e->offer, &old->offer);
+		e->named_until = old->named_until;
+		discard(d, owner, old);
+	} else if (old != NULL) {
+		withdraw(d, owner, old);
+	}
+	fill(d, owner, e, s);
+	if (!stays || has_recovered)
+		kith_families_on_offer(d, owner, e);
+	e->offer.service.addrs = kith_families_addrs(d, owner, e);
+	e->name->is_mixed |= memcmp(e->name->name, s->name.p, s->name.len) != 0;
+	kith_ranked_add(&d->sets.offers, order_in_directory, &e->offer.service, &e->in_directory);
+	kith_ranked_add(&owner->offers, order_in_owner, s->key, &e->in_owner);
+	touch(d, owner, e);
+	return 0;
+}
+
+void kith_listed_offer_drop(struct kith_directory *d, struct kith_listed_member *owner,
+			    const uint8_t *key)
+{
+	struct kith_listed_offer *e = kith_listed_offer_find(owner, key);
+
+	if (e != NULL)
+		withdraw(d, owner, e);
+}
+
+void kith_listed_offers_sweep(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	for (uint32_t i = kith_ranked_count(owner->offers); i-- > 0;) {
+		struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
+
+		if (e->scan != d->scans)
+			withdraw(d, owner, e);
+	}
+}
+
+void kith_listed_offers_clear(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	while (owner->offers != NULL)
+		withdraw(d, owner, owned(owner->offers));
+}
+
+void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	for (uint32_t i = 0; i < kith_ranked_count(owner->offers); i++) {
+		struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
+		struct kith_service *s = &e->offer.service;
+		const uint64_t index = e->offer.index;
+
+		if (strcmp(s->node, owner->member.name) != 0) {
+			kith_ranked_remove(&d->sets.offers, order_in_directory, s);
+			s->node = owner->member.name;
+			kith_ranked_add(&d->sets.offers, order_in_directory, s, &e->in_directory);
+			d->last.names = d->last.services_removed = kith_directory_pending(d);
+		}
+		s->node = owner->member.name;
+		s->zone = owner->member.zone;
+		s->addrs = kith_families_addrs(d, owner, e);
+		s->status = owner->member.status;
+		s->quarantined = owner->member.quarantined;
+		s->silent = owner->member.silent;
+		s->unconfirmed = owner->member.unconfirmed || owner->tenure.is_replaced;
+		e->offer.memory = (uint8_t)kith_alone_memory(&d->alone, owner);
+		touch(d, owner, e);
+		e->offer.index = index > owner->modified ? index : owner->modified;
+	}
+}
+
+void kith_listed_offers_readdress(struct kith_directory *d, struct kith_listed_member *owner)
+{
+	for (uint32_t i = 0; i < kith_ranked_count(owner->offers); i++) {
+		struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
+		const struct kith_bytes addrs = kith_families_addrs(d, owner, e);
+
+		if (kith_bytes_equal(addrs, e->offer.service.addrs))
+			continue;
+		e->offer.service.addrs = addrs;
+		touch(d, owner, e);
+		d->last.names = kith_directory_pending(d);
+		d->changes = UINT64_MAX; /* the next update gives out that index */
+		d->families.has_news = true;
+	}
+}
+
+void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kith_decision route)
+{
+	struct kith_listed_offer *e = listed(kith_ranked_at(d->sets.offers, rank));
+	const struct kith_decision old = e->offer.route;
+
+	if (old.is_duplicate != route.is_duplicate)
+		d->last.names = kith_directory_pending(d); /* checkers may differ in their tags */
+	e->offer.route = route;
+	if (old.checkers != route.checkers || old.healthy != route.healthy ||
+	    old.breaker != route.breaker || old.is_duplicate != route.is_duplicate ||
+	    old.is_held != route.is_held || old.is_classic != route.is_classic)
+		touch(d, kith_listed_member_find(d, &e->offer.service.owner), e);
+}
+
+/* --- finding --- */
+
+const struct kith_offer *kith_directory_offer_of(const struct kith_member *m, uint32_t i)
+{
+	struct kith_ranked *offers = ((const struct kith_listed_member *)m)->offers;
+
+	return i < kith_ranked_count(offers) ? &owned(kith_ranked_at(offers, i))->offer : NULL;
+}
+
+struct kith_offer *kith_listed_offer_at(const struct kith_listed_member *owner, uint32_t i,
+					const struct kith_name_group **name)
+{
+	struct kith_listed_offer *e = owned(kith_ranked_at(owner->offers, i));
+
+	*name = e->name;
+	return &e->offer;
+}
+
+const struct kith_offer *kith_directory_find(const struct kith_directory *d,
+					     const struct kith_mid *owner, const uint8_t *key)
+{
+	const struct kith_listed_member *m = kith_listed_member_find(d, owner);
+	const struct kith_listed_offer *e = m != NULL ? kith_listed_offer_find(m, key) : NULL;
+
+	return e != NULL ? &e->offer : NULL;
+}
+
+bool kith_directory_is_serving(const struct kith_directory *d, const struct kith_member *m)
+{
+	struct kith_ranked *offers = kith_listed_member_find(d, &m->mid)->offers;
+
+	for (uint32_t i = 0; i < kith_ranked_count(offers); i++)
+		if (kith_offer_is_usable(&owned(kith_ranked_at(offers, i))->offer))
+			return true;
+	return false;
+}
+
+const struct kith_offer *kith_directory_offer(const struct kith_directory *d, uint32_t rank)
+{
+	return &listed(kith_ranked_at(d->sets.offers, rank))->offer;
+}
+
+struct kith_offer_range kith_directory_offers(const struct kith_directory *d,
+					      struct kith_bytes name)
+{
+	struct kith_name_group *g = kith_name_group_find(d->sets.service_names, name);
+
+	if (g == NULL)
+		return (struct kith_offer_range){.directory = d, .index = d->last.services_removed};
+	return (struct kith_offer_range){
+		d,	  kith_ranked_below(d->sets.offers, match_name, &name),
+		g->users, g->offer_index,
+		g,	  g->is_routed};
+}
+
+const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, uint32_t i)
+{
+	KITH_ASSERT(i < range->count);
+	return kith_directory_offer(range->directory, range->rank + i);
+}
+
+/* `at` is the place in `out` of the subtree's first offer, and may lie before its start. */
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the balanced tree */
+static void load(struct kith_ranked *t, int64_t at, int64_t count, const struct kith_offer **out)
+{
+	for (; t != NULL && at < count; t = t->child[1]) {
+		const int64_t place = at + kith_ranked_count(t->child[0]);
+
+		if (place > 0)
+			load(t->child[0], at, count, out);
+		if (place >= 0 && place < count)
+			out[place] = &listed(t)->offer;
+		at = place + 1;
+	}
+}
+
+void kith_range_load(const struct kith_offer_range *range, const struct kith_offer **out)
+{
+	load(range->directory->sets.offers, -(int64_t)range->rank, range->count, out);
+}

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: ISC */
+#include "directory/grade.h"
+#include "directory/directory_in.h"
+#include "directory/external.h"
+#include "directory/meta.h"
+#include "directory/review.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The bits of an instance's doubt, least first. */
+enum { QUARANTINED = 1, EJECTED = 2, SILENT = 4 };
+
+static const struct {
+	const char *word;
+	enum kith_grade grade;
+} reasons[] = {
+#define X(upper, word, grade) {word, KITH_GRADE_##grade},
+	KITH_REASONS(X)
+#undef X
+};
+
+/* --- one instance --- */
+
+/* Returns 0 for none. The silence of a checker says nothing about an external service. A
+ * silence that ended in a failure was no short pause, so it counts for steady callers too. */
+static uint32_t doubt_of(const struct kith_offer *o, enum kith_purpose purpose)
+{
+	const bool is_silent = ((o->service.silent && purpose == KITH_FOR_ANSWER) ||
+				o->memory == KITH_MEMORY_SILENT) &&
+			       !o->route.is_classic && !o->route.is_external;
+
+	return (is_silent ? SILENT : 0) | (o->route.breaker == KITH_BREAKER_OPEN ? EJECTED : 0) |
+	       (o->service.quarantined && purpose != KITH_FOR_KEYS ? QUARANTINED : 0);
+}
+
+bool kith_offer_has_doubt(const struct kith_offer *o)
+{
+	return doubt_of(o, KITH_FOR_ANSWER) != 0;
+}
+
+enum kith_reason kith_offer_reason(const struct kith_offer *o)
+{
+	const struct kith_service *s = &o->service;
+	const uint32_t doubt = doubt_of(o, KITH_FOR_ANSWER);
+
+	if (s->status == KITH_STATUS_LEFT)
+		return KITH_REASON_LEFT;
+	if (s->status == KITH_STATUS_FAILED)
+		return KITH_REASON_FAILED;
+	if (s->unconfirmed && !o->route.is_classic)
+		return KITH_REASON_UNCONFIRMED;
+	if (s->quarantined && o->route.is_classic)
+		return KITH_REASON_QUARANTINED;
+	if (s->maintenance)
+		return KITH_REASON_DRAINED;
+	if (s->health == KITH_SERVICE_CRITICAL)
+		return KITH_REASON_CRITICAL;
+	if (doubt >= EJECTED)
+		return doubt >= SILENT ? KITH_REASON_SILENT : KITH_REASON_EJECTED;
+	if (doubt >= QUARANTINED)
+		return KITH_REASON_QUARANTINED;
+	return s->health == KITH_SERVICE_WARNING ? KITH_REASON_WARNING : KITH_REASON_PASSING;
+}
+
+enum kith_grade kith_offer_grade(const struct kith_offer *o)
+{
+	if (o->service.quarantined && o->route.is_classic)
+		return KITH_GRADE_OUT;
+	return reasons[kith_offer_reason(o)].grade;
+}
+
+const char *kith_reason_word(enum kith_reason reason)
+{
+	return reasons[reason].word;
+}
+
+const char *kith_grade_word(enum kith_grade grade)
+{
+	static const char *const words[] = {[KITH_GRADE_OUT] = "out",
+					    [KITH_GRADE_DOUBTFUL] = "doubtful",
+					    [KITH_GRADE_PREFERRED] = "preferred"};
+
+	return words[grade];
+}
+
+bool kith_offer_passes(const struct kith_offer *o)
+{
+	return o->route.is_held || kith_offer_grade(o) == KITH_GRADE_PREFERRED;
+}
+
+bool kith_offer_is_usable(const struct kith_offer *o)
+{
+	return !o->route.is_duplicate && kith_offer_passes(o);
+}
+
+bool kith_offer_is_remembered(const struct kith_offer *o)
+{
+	return o->memory != KITH_MEMORY_NONE && kith_offer_reason(o) <= KITH_REASON_UNCONFIRMED &&
+	       !o->service.maintenance && !(o->service.quarantined && o->route.is_classic);
+}
+
+bool kith_offer_is_stale(const struct kith_offer *o)
+{
+	return o->route.is_held && kith_offer_is_remembered(o);
+}
+
+enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o)
+{
+	return o->route.breaker == KITH_BREAKER_OPEN && o->route.is_held ? KITH_BREAKER_HELD
+									 : o->route.breaker;
+}
+
+bool kith_fails_open(const struct kith_service *s)
+{
+	return kith_meta_has_mark(s->meta, KITH_META_FAIL_OPEN);
+}
+
+/* --- one query --- */
+
+static bool matches(const struct kith_selection *s, const struct kith_offer *o)
+{
+	return s->matches == NULL || s->matches(s->ctx, o);
+}
+
+uint32_t kith_selection_next(const struct kith_selection *s, uint32_t i)
+{
+	const uint32_t first = s->range.rank;
+
+	return kith_sieve_offer(s->sieve, first + i, first + s->range.count) - first;
+}
+
+bool kith_selection_lists(const struct kith_selection *s, const struct kith_offer *o)
+{
+	if ((o->route.is_duplicate && o->route.rival == 0) || !matches(s, o))
+		return false;
+	while (o->route.rival != 0 && o->route.rival <= s->range.count) {
+		o = kith_range_offer(&s->range, o->route.rival - 1);
+		if (matches(s, o))
+			return false;
+	}
+	return true;
+}
+
+static bool is_live(const struct kith_selection *s, const struct kith_offer *o)
+{
+	if (s->is_stale && kith_offer_is_remembered(o))
+		return o->service.health != KITH_SERVICE_CRITICAL;
+	return kith_offer_grade(o) != KITH_GRADE_OUT;
+}
+
+static bool is_eligible(const struct kith_selection *s, const struct kith_offer *o)
+{
+	if (s->is_fail_open)
+		return (s->is_stale ? kith_offer_is_remembered(o)
+				    : kith_offer_reason(o) == KITH_REASON_CRITICAL) &&
+		       kith_fails_open(&o->service);
+	return is_live(s, o) && (!s->only_passing || o->service.health == KITH_SERVICE_PASSING);
+}
+
+/* Returns the index of the owner's last change, which is usually the start of its silence. */
+static uint64_t silent_since(const struct kith_offer *o)
+{
+	return ((const struct kith_listed_member *)o->member)->modified;
+}
+
+/* A total order, most doubtful first. A new silence comes last, so that it does not push an older
+ * one back into the answer. */
+static int compare_doubts(const struct kith_offer *x, const struct kith_offer *y,
+			  enum kith_purpose purpose)
+{
+	int order = (int)doubt_of(y, purpose) - (int)doubt_of(x, purpose);
+
+	if (order == 0)
+		order = (x->route.opened_at > y->route.opened_at) -
+			(x->route.opened_at < y->route.opened_at);
+	if (order == 0 && doubt_of(x, purpose) >= SILENT)
+		order = (silent_since(x) > silent_since(y)) - (silent_since(x) < silent_since(y));
+	if (order == 0)
+		order = kith_directory_order(&x->service, &y->service);
+	return order != 0 ? order : memcmp(x->service.key, y->service.key, sizeof(x->service.key));
+}
+
+static int most_doubt_first(const void *a, const void *b)
+{
+	return compare_doubts(*(const struct kith_offer *const *)a,
+			      *(const struct kith_offer *const *)b, KITH_FOR_ANSWER);
+}
+
+static int most_steady_doubt_first(const void *a, const void *b)
+{
+	return compare_doubts(*(const struct kith_offer *const *)a,
+			      *(const struct kith_offer *const *)b, KITH_FOR_STEADY);
+}
+
+static int most_keyed_doubt_first(const void *a, const void *b)
+{
+	return compare_doubts(*(const struct kith_offer *const *)a,
+			      *(const struct kith_offer *const *)b, KITH_FOR_KEYS);
+}
+
+/* What the matching instances include. */
+struct census {
+	bool has_eligible, has_live, has_remembered;
+};
+
+static struct census find_floor(struct kith_selection *s)
+{
+	const struct kith_offer **doubts = s->range.directory->routing.doubts;
+	uint32_t eligible = 0, doubtful = 0, only_quarantined = 0, omitted;
+	struct census found = {0};
+
+	for (uint32_t i = 0; (i = kith_selection_next(s, i)) < s->range.count; i++) {
+		const struct kith_offer *o = kith_range_offer(&s->range, i);
+		const uint32_t doubt = doubt_of(o, s->purpose);
+
+		if (!kith_selection_lists(s, o))
+			continue;
+		found.has_live = found.has_live || is_live(s, o);
+		found.has_remembered |= kith_offer_is_remembered(o);
+		if (!is_eligible(s, o))
+			continue;
+		eligible++;
+		if (doubt == 0 || doubtful == s->range.directory->routing.doubts_room)
+			continue;
+		doubts[doubtful++] = o;
+		only_quarantined += doubt < EJECTED;
+	}
+	/* If no matching instance is preferred, quarantine removes none. */
+	omitted = doubtful == eligible ? doubtful - only_quarantined : doubtful;
+	omitted = kith_floor_limit(omitted, eligible);
+	if (omitted > 0) {
+		qsort(doubts, doubtful, sizeof(const struct kith_offer *),
+		      s->purpose == KITH_FOR_ANSWER   ? most_doubt_first
+		      : s->purpose == KITH_FOR_STEADY ? most_steady_doubt_first
+						      : most_keyed_doubt_first);
+		s->last_omitted = doubts[omitted - 1];
+	}
+	found.has_eligible = eligible > 0;
+	return found;
+}
+
+/* Turns to the remembered instances if the answer is empty. Returns whether any is live. */
+static bool find_answer(struct kith_selection *s)
+{
+	struct census found;
+
+	s->is_stale = false;
+	found = find_floor(s);
+	s->is_stale = !found.has_eligible && found.has_remembered;
+	return s->is_stale ? find_floor(s).has_live : found.has_live;
+}
+
+void kith_select_quietly(struct kith_selection *s)
+{
+	s->is_stale = s->is_fail_open = false;
+	s->last_omitted = NULL;
+	if (!s->range.is_routed || find_answer(s) || s->range.directory->routing.is_classic)
+		return;
+	s->is_fail_open = true;
+	(void)find_answer(s);
+}
+
+void kith_select(struct kith_directory *d, struct kith_selection *s)
+{
+	struct kith_selection whole = {.range = s->range};
+
+	kith_review_asked(d, &s->range);
+	kith_select_quietly(s);
+	if (d->routing.is_classic && !s->is_stale) { /* one floor for all queries */
+		kith_select_quietly(&whole);
+		s->last_omitted = whole.last_omitted;
+	}
+}
+
+static bool passes(const struct kith_selection *s, const struct kith_offer *o)
+{
+	return is_eligible(s, o) &&
+	       (s->last_omitted == NULL || compare_doubts(o, s->last_omitted, s->purpose) > 0);
+}
+
+bool kith_selects(const struct kith_selection *s, const struct kith_offer *o)
+{
+	return passes(s, o) && kith_selection_lists(s, o);
+}
+
+struct kith_offer kith_selected(const struct kith_selection *s, const struct kith_offer *o)
+{
+	struct kith_offer copy = *o;
+
+	copy.route.is_duplicate = false;
+	copy.route.is_held = kith_offer_grade(o) != KITH_GRADE_PREFERRED && passes(s, o);
+	return copy;
+}

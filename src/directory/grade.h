@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * directory/grade.h: decides which instances an answer holds, and why. Every interface only
+ * formats the result. kith-services(5), ANSWERS, has the rules.
+ *
+ *	instance --kith_offer_reason()--> reason --> grade: preferred, doubtful or out
+ *	query --kith_select()--> the floor for its instances --kith_selects()--> in or not
+ *
+ * The directory stores the result for the query of a whole service (routing.h).
+ */
+#ifndef KITH_DIRECTORY_GRADE_H
+#define KITH_DIRECTORY_GRADE_H
+
+#include "directory/directory.h"
+
+enum kith_grade { KITH_GRADE_OUT, KITH_GRADE_DOUBTFUL, KITH_GRADE_PREFERRED };
+
+/* The first that applies is the reason. Columns: name, word, grade. */
+#define KITH_REASONS(X)                                                                            \
+	X(LEFT, "left", OUT)                                                                       \
+	X(FAILED, "failed", OUT)                                                                   \
+	X(UNCONFIRMED, "unconfirmed", OUT)                                                         \
+	X(DRAINED, "drained", OUT)                                                                 \
+	X(CRITICAL, "critical", OUT)                                                               \
+	X(SILENT, "silent", DOUBTFUL)                                                              \
+	X(EJECTED, "ejected", DOUBTFUL)                                                            \
+	X(QUARANTINED, "quarantined", DOUBTFUL)                                                    \
+	X(WARNING, "warning", PREFERRED)                                                           \
+	X(PASSING, "passing", PREFERRED)
+enum kith_reason {
+#define X(upper, word, grade) KITH_REASON_##upper,
+	KITH_REASONS(X)
+#undef X
+		KITH_REASON_COUNT
+};
+
+enum kith_reason kith_offer_reason(const struct kith_offer *o);
+enum kith_grade kith_offer_grade(const struct kith_offer *o);
+const char *kith_reason_word(enum kith_reason reason);
+const char *kith_grade_word(enum kith_grade grade);
+/* Returns whether it is silent, ejected or quarantined, even if it is also out. */
+bool kith_offer_has_doubt(const struct kith_offer *o);
+/* Returns whether the record passes: it is preferred, or held. It may be another's duplicate. */
+bool kith_offer_passes(const struct kith_offer *o);
+/* Returns whether the answer holds this very record. */
+bool kith_offer_is_usable(const struct kith_offer *o);
+/* Returns whether it is out for a failure that may be only this host's loss of contact (alone.h).
+ */
+bool kith_offer_is_remembered(const struct kith_offer *o);
+/* Returns whether the answer holds it from the host's last knowledge. */
+bool kith_offer_is_stale(const struct kith_offer *o);
+/* Returns the state of its breaker: held rather than open, if the answer keeps it. */
+enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o);
+/* Returns whether the instance is in answers while all are critical. */
+bool kith_fails_open(const struct kith_service *s);
+
+enum kith_purpose {
+	KITH_FOR_ANSWER,
+	KITH_FOR_STEADY, /* disregards silence, for callers that are costly to move */
+	KITH_FOR_KEYS	 /* also disregards quarantine, which a member never applies to itself */
+};
+
+/* One query for the instances of one name. It is valid until the directory's next update. */
+struct kith_selection {
+	struct kith_offer_range range;
+	/* The query's filter, or NULL. It must not depend on the outcome. */
+	bool (*matches)(const void *ctx, const struct kith_offer *o);
+	const void *ctx;
+	bool only_passing;
+	enum kith_purpose purpose;
+	const struct kith_sieve *sieve; /* or NULL; it keeps at least the records that match */
+
+	/* Set by kith_select(). */
+	bool is_stale;	   /* remembered instances count as if their hosts were up */
+	bool is_fail_open; /* all matching instances are critical */
+	const struct kith_offer *last_omitted; /* the least doubtful one that goes, or NULL */
+};
+
+/* Computes the floor, and makes this host rely on the owners of all instances of the name. */
+void kith_select(struct kith_directory *d, struct kith_selection *s);
+/* The same for the directory's own use: nobody has asked. */
+void kith_select_quietly(struct kith_selection *s);
+/* Returns the first place in the range, from i on, whose record may match; or the range's count. */
+uint32_t kith_selection_next(const struct kith_selection *s, uint32_t i);
+/* Returns whether the answer holds this record of the range. */
+bool kith_selects(const struct kith_selection *s, const struct kith_offer *o);
+/* Returns whether the record matches and stands for its instance, whatever its grade. Of an
+ * external service that is the first matching record of the majority. */
+bool kith_selection_lists(const struct kith_selection *s, const struct kith_offer *o);
+/* Returns a copy of a listed record with this query's decision. */
+struct kith_offer kith_selected(const struct kith_selection *s, const struct kith_offer *o);
+
+#endif

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: ISC */
+#include "directory/meta.h"
+#include "base/bytes.h"
+
+#include <kith/kith.h>
+
+const struct kith_meta_field kith_meta_fields[KITH_META_FIELD_COUNT] = {
+#define X(name, key, arg, flags) {key, arg, flags},
+	KITH_META_FIELDS(X)
+#undef X
+};
+
+bool kith_meta_key_is(struct kith_bytes key, enum kith_meta_flag flag)
+{
+	for (size_t i = 0; i < KITH_META_FIELD_COUNT; i++)
+		if ((kith_meta_fields[i].flags & flag) != 0 &&
+		    kith_bytes_are(key, kith_meta_fields[i].key))
+			return true;
+	return false;
+}
+
+bool kith_meta_next_shown(struct kith_bytes meta, size_t *at, struct kith_bytes *key,
+			  struct kith_bytes *value)
+{
+	while (kith_tag_next(meta, at, key, value))
+		if (!kith_meta_key_is(*key, KITH_META_INTERNAL))
+			return true;
+	return false;
+}
+
+struct kith_bytes kith_meta_get(struct kith_bytes meta, enum kith_meta_id id)
+{
+	struct kith_bytes key, value;
+	size_t at = 0;
+
+	while (meta.len > 0 && kith_tag_next(meta, &at, &key, &value))
+		if (kith_bytes_are(key, kith_meta_fields[id].key))
+			return value;
+	return kith_bytes_of("");
+}
+
+bool kith_meta_has_mark(struct kith_bytes meta, enum kith_meta_id id)
+{
+	return kith_bytes_are(kith_meta_get(meta, id), KITH_EXTERNAL_VALUE);
+}

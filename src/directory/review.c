@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: ISC */
+#include "directory/review.h"
+#include "base/glob.h"
+#include "base/time.h"
+#include "directory/families_in.h"
+#include "directory/grade.h"
+#include "directory/memo.h"
+
+enum { AGE_S = 3600, ASKED_AGES = 2 };
+
+/* kith_offer.reviewed: these bits, and the reason. 0: the instance is new, and has its own event.
+ */
+enum { REASON_MASK = 15, PASSES = 16, REVIEWED = 32 };
+enum { DOUBT_TOLD = 64 }; /* of an absent one: its watchers last heard of a doubt */
+enum { REPLACED = 128 };  /* its record has changed since */
+
+/* An omitted instance of a quarantined member keeps one state, however the member flaps. */
+static uint8_t state_of(const struct kith_offer *o)
+{
+	const bool passes = kith_offer_passes(o);
+
+	if (o->service.quarantined && !passes)
+		return REVIEWED | KITH_REASON_QUARANTINED;
+	return (uint8_t)(REVIEWED | (passes ? PASSES : 0) | kith_offer_reason(o));
+}
+
+static bool is_absent(uint8_t state)
+{
+	return (state & REASON_MASK) <= KITH_REASON_FAILED;
+}
+
+static bool is_stale(uint8_t state)
+{
+	return is_absent(state) && (state & PASSES) != 0;
+}
+
+static bool is_doubt_told(uint8_t state)
+{
+	const unsigned reason = state & REASON_MASK;
+
+	return (state & DOUBT_TOLD) != 0 || reason == KITH_REASON_SILENT ||
+	       reason == KITH_REASON_UNCONFIRMED;
+}
+
+static bool is_due_to_member(uint8_t state)
+{
+	const unsigned reason = state & REASON_MASK;
+
+	return reason <= KITH_REASON_UNCONFIRMED || reason == KITH_REASON_SILENT ||
+	       reason == KITH_REASON_QUARANTINED;
+}
+
+/* A changed record has its own event, which does not cover what happened to its member. */
+static bool is_news(uint8_t before, uint8_t after)
+{
+	if (before == 0 || (before & ~(DOUBT_TOLD | REPLACED)) == after)
+		return false;
+	return (before & REPLACED) == 0 || is_due_to_member(before) || is_due_to_member(after);
+}
+
+static void review_member(struct kith_directory *d, const struct kith_review *r,
+			  const struct kith_listed_member *m)
+{
+	bool is_relied_on = false;
+
+	for (uint32_t i = 0; i < kith_ranked_count(m->offers); i++) {
+		const struct kith_name_group *name;
+		struct kith_offer *o = kith_listed_offer_at(m, i, &name);
+		const uint8_t before = o->reviewed, after = state_of(o);
+		const bool is_told = is_doubt_told(before);
+
+		is_relied_on = is_relied_on || (name->asked_ages > 0 && !o->route.is_external);
+		o->reviewed = after | (is_told && is_absent(after) ? DOUBT_TOLD : 0);
+		if (is_news(before, after) && r->changed != NULL)
+			r->changed(r->ctx, o,
+				   !o->service.quarantined && !is_stale(before) &&
+					   !is_stale(after) &&
+					   (is_absent(after) || (is_absent(before) && !is_told)));
+	}
+	/* The node may have forgotten the member by now. */
+	(void)!kith_node_rely(r->node, r->now, &m->member.mid,
+			      is_relied_on && !d->routing.is_classic);
+}
+
+static void age(struct kith_directory *d)
+{
+	for (uint32_t i = 0; i < d->name_count; i++) {
+		struct kith_name_group *g = kith_name_group_at(d->sets.service_names, i);
+
+		g->asked_ages -= g->asked_ages > 0;
+		g->lookup_ages -= g->lookup_ages > 0;
+		kith_memos_drop(d, g); /* so that the next query calls kith_review_asked() */
+	}
+	for (uint32_t i = 0; i < kith_ranked_count(d->sets.member_names); i++) {
+		struct kith_name_group *g = kith_name_group_at(d->sets.member_names, i);
+
+		g->lookup_ages -= g->lookup_ages > 0;
+	}
+	for (uint32_t i = 0; i < d->member_count; i++)
+		kith_listed_member_enqueue(d, &kith_directory_by_id(d, i)->mid);
+}
+
+void kith_review(struct kith_directory *d, const struct kith_review *r)
+{
+	if (r->is_watched)
+		d->aged_at = r->now;
+	if (kith_us_elapsed(d->aged_at, r->now) >= AGE_S * KITH_SECOND) {
+		d->aged_at = r->now;
+		age(d);
+	}
+	while (kith_review_is_due(d)) {
+		struct kith_listed_member *m =
+			KITH_CONTAINER(d->to_review.next, struct kith_listed_member, in_review);
+
+		kith_list_remove(&m->in_review);
+		kith_families_review(d, m);
+		review_member(d, r, m);
+	}
+}
+
+bool kith_review_is_due(const struct kith_directory *d)
+{
+	return !kith_list_is_empty(&d->to_review);
+}
+
+void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *range)
+{
+	if (range->group == NULL)
+		return;
+	for (uint32_t i = 0; range->group->asked_ages == 0 && i < range->count; i++)
+		kith_listed_member_enqueue(d, &kith_range_offer(range, i)->service.owner);
+	range->group->asked_ages = ASKED_AGES;
+}
+
+void kith_review_asked_all(struct kith_directory *d, struct kith_bytes glob)
+{
+	for (uint32_t i = 0; i < d->name_count; i++) {
+		const struct kith_name_group *g = kith_name_group_at(d->sets.service_names, i);
+		const struct kith_bytes name = {(const uint8_t *)g->name, g->len};
+
+		if (g->asked_ages < ASKED_AGES &&
+		    (glob.len == 0 || kith_glob_matches(glob, name))) {
+			const struct kith_offer_range range = kith_directory_offers(d, name);
+
+			kith_review_asked(d, &range);
+		}
+	}
+}
+
+void kith_review_inherit(struct kith_offer *o, const struct kith_offer *replaced)
+{
+	o->reviewed = replaced->reviewed != 0 ? replaced->reviewed | REPLACED : 0;
+}
+
+void kith_review_skip(struct kith_directory *d, const struct kith_offer *o)
+{
+	const struct kith_listed_member *m = kith_listed_member_find(d, &o->service.owner);
+
+	for (uint32_t i = 0; i < kith_ranked_count(m->offers); i++) {
+		const struct kith_name_group *name;
+		struct kith_offer *each = kith_listed_offer_at(m, i, &name);
+
+		if (each == o)
+			each->reviewed = state_of(o);
+	}
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * directory/sieve.h: lets a repeated query skip the entries that did not match it before.
+ *
+ * A query owns one mark of the directory's sorted sets (ranked.h). Its walk marks each entry that
+ * does not match, and any change of an entry or of its member removes all marks. A later walk thus
+ * costs O(log n) for each entry that matches or has changed.
+ *
+ * A sieve only saves time. A query that gets no mark visits every entry, with the same result.
+ */
+#ifndef KITH_DIRECTORY_SIEVE_H
+#define KITH_DIRECTORY_SIEVE_H
+
+#include "directory/ranked.h"
+
+#include <kith/kith.h>
+
+enum {
+	KITH_SIEVES_MAX = 15,	  /* the last mark belongs to aliases.c */
+	KITH_SIEVE_SPAN_MIN = 128 /* a shorter walk is not worth a mark */
+};
+
+struct kith_directory;
+struct kith_listed_offer;
+struct kith_offer;
+
+/* The state of one query between its walks. */
+struct kith_sieve_slot {
+	uint8_t *key; /* owned; NULL: the slot is free */
+	size_t key_len;
+	kith_us used_at;
+	uint32_t span;
+	struct kith_ranked *tally; /* owned; see kith_sieve_tally() */
+	uint64_t tally_version;
+};
+
+struct kith_sieves {
+	struct kith_sieve_slot slots[KITH_SIEVES_MAX];
+	uint64_t last_version;
+	uint32_t span_min;
+};
+
+/* One use of a sieve. It is valid until the directory changes or another sieve opens. */
+struct kith_sieve {
+	struct kith_directory *directory;
+	/* Returns false if the entry cannot affect the answer until it changes itself. For a
+	 * member, the offer is NULL. */
+	bool (*keeps)(void *ctx, const struct kith_member *m, const struct kith_offer *o);
+	void *ctx;
+	struct kith_sieve_slot *slot; /* NULL: the query has no mark */
+};
+
+/* Finds or assigns the slot. The key holds all that `keeps` depends on beside the entry. `span` is
+ * the number of entries that the query would visit; a long walk can displace a short one. */
+void kith_sieve_open(struct kith_sieve *s, struct kith_bytes key, uint32_t span, kith_us now);
+/* Returns the first rank from `rank` on whose offer may match, or `end`. The sieve may be NULL. */
+uint32_t kith_sieve_offer(const struct kith_sieve *s, uint32_t rank, uint32_t end);
+/* The same for the ranks of kith_directory_by_name(). Ends with the number of members. */
+uint32_t kith_sieve_member(const struct kith_sieve *s, uint32_t rank);
+/* Brings the tally (tally.h) of the kept offers up to date: the slot's, or `*own` without a slot.
+ * Each content of any slot's tally has its own version. The key must serve no other kind of walk.
+ * Returns false without memory; then discard the sieve. */
+KITH_MUST_USE bool kith_sieve_tally(const struct kith_sieve *s, struct kith_ranked **own);
+/* Frees the slot, because a lack of memory may have falsified the walk. */
+void kith_sieve_discard(struct kith_sieve *s);
+
+/* For the directory: a listed offer has changed or is about to go. */
+void kith_sieves_forget(struct kith_directory *d, struct kith_listed_offer *e);
+/* Frees the slots that have long been unused; KITH_NEVER frees all. */
+void kith_sieves_expire(struct kith_directory *d, kith_us now);
+
+#endif

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: ISC */
+/* query/services/meta_write.h: adds the fields of directory/meta.h to a local service. */
+#ifndef KITH_QUERY_META_WRITE_H
+#define KITH_QUERY_META_WRITE_H
+
+#include "directory/address.h"
+#include "query/services/definition.h"
+
+/* Adds or replaces a pair. Returns false if the meta would get too large, or too many keys. */
+KITH_MUST_USE bool kith_meta_put(struct kith_definition *d, const char *key, const char *value);
+/* The same for a field and the value "true". */
+KITH_MUST_USE bool kith_meta_mark(struct kith_definition *d, enum kith_meta_id id);
+/* The same for a tagged address. */
+KITH_MUST_USE bool kith_tagged_add(struct kith_definition *d, const struct kith_tagged *tagged);
+
+#endif

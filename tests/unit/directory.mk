@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: ISC
+#
+# Most of these read the directory through the front ends, and so link what query.mk defines.
+
+unit_tests += \
+	%D%/directory/test_directory_directory \
+	%D%/directory/test_directory_incremental \
+	%D%/directory/test_directory_names \
+	%D%/directory/test_directory_ranked \
+	%D%/directory/test_directory_routing
+
+EXTRA_DIST += %D%/directory/grade_fixture.h
+
+tests_unit_directory_test_directory_directory_LDADD = $(query_ldadd)
+tests_unit_directory_test_directory_incremental_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
+tests_unit_directory_test_directory_names_LDADD = $(query_ldadd)
+tests_unit_directory_test_directory_ranked_LDADD = $(query_ldadd)
+tests_unit_directory_test_directory_routing_LDADD = $(query_ldadd)
+
+if HAVE_DNS
+if HAVE_HTTP
+unit_tests += %D%/directory/test_directory_alone
+tests_unit_directory_test_directory_alone_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/directory/test_directory_families
+tests_unit_directory_test_directory_families_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/directory/test_directory_grade
+tests_unit_directory_test_directory_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/directory/test_directory_memo
+tests_unit_directory_test_directory_memo_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
+endif
+endif

@@ -1,0 +1,441 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Property: after any changes to a real node, and as time passes, an answer from a memo or from the
+ * HTTP cache equals a fresh one, also after failed allocations. KITH_SEED repeats one run.
+ * The other tests cover the order, the work and the memory of answers from a memo.
+ */
+#include "support/churn_world.h"
+
+#include "base/mem.h"
+#include "directory/directory_in.h"
+#include "directory/memo.h"
+#include "query/front/dns/dns_answer.h"
+#include "query/state/changes.h"
+#include "sim/world/cluster.h"
+#include "support/dns_client.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define COUNT(array) ((uint32_t)(sizeof(array) / sizeof(*(array))))
+#define ANY(array) ((array)[below(COUNT(array))])
+
+enum { PEOPLE = 10, SEEDS = 4, STEPS = 400, ASKED = 8, TEXT_BYTES = 8192 };
+enum { MANY = 100, IDLE_PORT = 3, A_BYTES = 16 };
+
+/* A UDP answer holds only three SRV records in this domain. */
+#define LABEL "a-label-that-takes-up-much-of-the-room-in-an-answer"
+#define LONG_DOMAIN LABEL "." LABEL
+
+static const char *const domains[] = {"kith.", LONG_DOMAIN};
+static const struct kith_failover lists[] = {
+	{"list", 3, {{"web", .tag = "x"}, {"web", .is_same_zone = true}, {.service = "db"}}}};
+
+static struct churn_world w;
+static struct kith_dns *dns;
+static struct kith_dns_config config;
+static struct kith_rng rng;
+static uint32_t until_failure, hits;
+
+static uint32_t below(uint32_t n)
+{
+	return kith_rng_below(&rng, n);
+}
+
+static void *failing_realloc(void *ctx, void *p, size_t size)
+{
+	if (size > 0 && until_failure > 0 && --until_failure == 0)
+		return NULL;
+	return kith_alloc_libc.realloc(ctx, p, size);
+}
+
+static void open_world(uint32_t members)
+{
+	static struct kith_alloc alloc;
+
+	churn_open(&w, members);
+	alloc = kith_alloc_libc;
+	alloc.realloc = failing_realloc;
+	w.directory.alloc = &alloc;
+	kith_changes_failovers(&w.app, lists, COUNT(lists));
+	config = (struct kith_dns_config){
+		.domains = domains, .domain_count = 2, .udp_limit = 1232, .zone_min = 1};
+	assert_int_equal(kith_dns_new(&dns, &config, &w.directory, (const uint8_t[16]){1}), 0);
+}
+
+static void close_world(void)
+{
+	kith_dns_free(&dns);
+	churn_close(&w);
+}
+
+static struct kith_bytes ask(const struct dns_query *q, struct kith_dns_client client)
+{
+	struct kith_bytes answer;
+
+	assert_int_equal(
+		kith_dns_try_answer(dns, client, w.t, (struct kith_bytes){q->p, q->len}, &answer),
+		KITH_DNS_ANSWERED);
+	return answer;
+}
+
+static const struct kith_name_group *group_of(const char *name)
+{
+	return kith_directory_offers(&w.directory, kith_bytes_of(name)).group;
+}
+
+/* --- changes --- */
+
+static void change_member(struct person *p)
+{
+	switch (below(4)) {
+	case 0:
+		snprintf(p->c.name, sizeof(p->c.name), "p%u", below(PEOPLE));
+		person_zone(&w.fix, p, below(2) ? "east" : w.directory.self->zone);
+		break;
+	case 1:
+		p->body.addrs[0] = w.people[below(PEOPLE)].addr;
+		break;
+	case 2:
+		p->epoch += below(4) == 0;
+		p->body.state = below(8) ? KITH_MEMBER_ALIVE : KITH_MEMBER_LEFT;
+		break;
+	default:
+		break;
+	}
+	p->seq++;
+	(void)person_known(&w.fix, p);
+}
+
+static void change_status(struct kith_peer *peer)
+{
+	if (!kith_peer_is_up(peer))
+		kith_peer_reap(w.fix.n, peer);
+	else if (below(3))
+		kith_silence_missed(w.fix.n, peer);
+	else if (below(2))
+		assert_true(kith_peer_unconfirm(w.fix.n, peer, w.fix.now));
+	else
+		kith_peer_set_status(w.fix.n, peer, KITH_STATUS_FAILED, NULL);
+}
+
+/* The weight follows the port, so that two records of one place give the same SRV record. */
+static void change_service(struct person *p)
+{
+	static const char *const names[] = {"web", "web", "web", "Web", "db", "db", "alias"};
+	static const char *const ids[] = {"a", "b", "c", "d", "e"};
+	static const char *const tags[] = {"", "\221\241x", "\221\241X", "\222\243y.z\241x"};
+	static const char *const metas[] = {"", "", "\201\255kith-external\244true",
+					    "\201\256kith-fail-open\244true"};
+	static const char *const addrs[] = {
+		"", "", "", "\221\25010.0.0.3", "\222\244h.ex\247fd00::1", "\221\254p2.node.kith"};
+	static const char *const targets[] = {"\221\260web.service.kith",
+					      "\221\257list.query.kith"};
+	const char *name = ANY(names);
+	struct kith_service_body body = {.name = kith_bytes_of(name)};
+
+	body.id = kith_bytes_of(ANY(ids));
+	body.tags = kith_bytes_of(ANY(tags));
+	body.meta = kith_bytes_of(ANY(metas));
+	body.addrs = kith_bytes_of(strcmp(name, "alias") == 0 ? ANY(targets) : ANY(addrs));
+	body.port = (uint16_t)below(6);
+	body.weight = body.port == IDLE_PORT ? 0 : body.port;
+	body.health = (uint8_t)(below(2) ? KITH_SERVICE_PASSING : below(KITH_SERVICE_HEALTH_COUNT));
+	body.flags = below(8) ? 0 : KITH_SERVICE_MAINTENANCE;
+	churn_offer_weighted(&w, p, body);
+}
+
+static void change_settings(void)
+{
+	if (below(2)) {
+		kith_routing_set_classic(&w.directory, below(3) == 0);
+		kith_alone_configure(&w.directory.alone, below(2));
+		return;
+	}
+	config.prefer = (enum kith_dns_prefer)below(KITH_DNS_PREFER_HOST + 1);
+	config.zone_min = 1 + below(3);
+	config.only_passing = below(3) == 0;
+	assert_int_equal(kith_dns_set(dns, &config), 0);
+}
+
+static void open_breaker(void)
+{
+	const char *target = below(2) ? "/kith/v1/report/web" : "/kith/v1/report/db";
+	char body[64];
+
+	snprintf(body, sizeof(body), "{\"outcome\":\"fail\",\"instance\":\"p%u\"}", below(PEOPLE));
+	for (int i = 0; i < 5; i++) {
+		struct kith_http_call *c = churn_ask(&w, target, body);
+
+		kith_http_close(&c);
+	}
+}
+
+static void change_something(void)
+{
+	struct person *p = &w.people[below(PEOPLE)];
+	const uint32_t kind = below(20);
+
+	if (kind < 3 || person_peer(&w.fix, p) == NULL)
+		change_member(p);
+	else if (kind < 5)
+		change_status(person_peer(&w.fix, p));
+	else if (kind < 6)
+		change_settings();
+	else if (kind < 8)
+		open_breaker();
+	else if (kind < 10)
+		churn_turn(&w, below(4) ? 20 * KITH_SECOND : 3600 * KITH_SECOND);
+	else
+		change_service(p);
+}
+
+/* --- the property --- */
+
+struct question {
+	const char *name;
+	struct dns_query query;
+	struct kith_addr source;
+	enum kith_dns_transport transport;
+};
+
+static struct question any_question(void)
+{
+	static const char *const names[] = {
+		"web.service.kith",   "WEB.service.kith",     "x.web.service.kith",
+		"z.web.service.kith", "_web._x.service.kith", "web.service.east.kith",
+		"db.service.kith",    "X.db.service.kith",    "db.service.east.kith",
+		"alias.service.kith", "list.query.kith"};
+	static const uint16_t types[] = {DNS_A, DNS_A, DNS_AAAA, DNS_SRV, DNS_SRV, DNS_ANY};
+	struct question q = {.name = ANY(names), .source = {.family = 4, .ip = {192, 0, 2}}};
+
+	if (below(4) == 0)
+		q.name = "web.service." LONG_DOMAIN;
+	q.query = dns_query(q.name, ANY(types));
+	q.source.ip[3] = (uint8_t)below(2);
+	q.transport = below(3) ? KITH_DNS_UDP : KITH_DNS_TCP;
+	return q;
+}
+
+/* Writes the sorted records, and then the selected instances with the ends of their tiers. */
+static void describe(const struct question *q, char text[TEXT_BYTES])
+{
+	const struct kith_bytes answer =
+		ask(&q->query, (struct kith_dns_client){q->transport, .addr = &q->source});
+	const struct kith_dns_answer *a = kith_dns_last(dns);
+	const struct kith_dns_choice *c = a->picked.count > 0 ? a->picked.choice : NULL;
+	int at = snprintf(text, TEXT_BYTES, "%s %d", dns_told(&q->query, answer), a->w.is_stale);
+
+	for (int i = 0; c != NULL && i < KITH_DNS_TIERS; i++)
+		at += snprintf(text + at, (size_t)(TEXT_BYTES - at), " %u", c->ends[i]);
+	for (uint32_t i = 0; c != NULL && i < a->picked.count; i++)
+		at += snprintf(text + at, (size_t)(TEXT_BYTES - at), " %p",
+			       (const void *)c->offers[i]);
+	hits += c != NULL && a->picked.range.count == 0;
+	if (c != NULL) /* the host must keep relying on the owners */
+		assert_int_equal(
+			kith_directory_offers(&w.directory, a->meaning.name).group->asked_ages, 2);
+}
+
+static void compare_dns(const struct question questions[ASKED])
+{
+	static char kept[ASKED][TEXT_BYTES], fresh[TEXT_BYTES];
+
+	for (int i = 0; i < ASKED; i++)
+		describe(&questions[i], kept[i]);
+	for (int i = 0; i < ASKED; i++) {
+		kith_memos_drop_all(&w.directory);
+		describe(&questions[i], fresh);
+		if (strcmp(kept[i], fresh) != 0)
+			fail_msg("%s:\n%s\ninstead of\n%s", questions[i].name, kept[i], fresh);
+	}
+}
+
+static void compare_http(const char *target)
+{
+	struct kith_http_call *kept = churn_ask(&w, target, NULL), *fresh;
+	const struct kith_http_cache saved = *kept->cache;
+
+	kith_http_cache_init(kept->cache, saved.alloc);
+	fresh = churn_ask(&w, target, NULL);
+	kith_http_cache_expire(kept->cache, KITH_NEVER);
+	*kept->cache = saved;
+	assert_int_equal(kept->status, 200);
+	assert_int_equal(kept->body.len, fresh->body.len);
+	assert_memory_equal(kept->body.p, fresh->body.p, fresh->body.len);
+	kith_http_close(&kept);
+	kith_http_close(&fresh);
+}
+
+static void run_seed(uint64_t seed)
+{
+	printf("# KITH_SEED=%" PRIu64 "\n", seed);
+	kith_rng_init_u64(&rng, seed);
+	open_world(PEOPLE);
+	hits = 0;
+	for (uint32_t step = 0; step < STEPS; step++) {
+		struct question questions[ASKED];
+
+		churn_turn(&w, KITH_SECOND);
+		kith_memos_drop_all(&w.directory); /* so that either kind of query may be first */
+		compare_http(below(2) ? "/v1/query/list/execute"
+				      : "/v1/query/list/execute?passing");
+		for (struct question *q = questions; q < questions + ASKED; q++) {
+			*q = any_question();
+			until_failure = below(4) ? 0 : 1 + below(3);
+			(void)ask(&q->query, (struct kith_dns_client){KITH_DNS_UDP, .addr = NULL});
+			until_failure = 0;
+		}
+		change_something();
+		compare_dns(questions);
+		compare_http("/v1/health/service/web?passing");
+		compare_http("/v1/health/service/db");
+	}
+	printf("# %u instances; %u answers from memos\n", w.directory.offer_count, hits);
+	assert_true(hits > STEPS);
+	close_world();
+}
+
+static void kept_answers_equal_fresh_ones(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= SEEDS; seed++)
+		run_seed(cluster_seed(seed));
+}
+
+/* --- order, work and memory --- */
+
+static void offer(uint32_t host, uint32_t number, uint16_t weight)
+{
+	char id[16];
+
+	snprintf(id, sizeof(id), "i%u", number);
+	churn_offer_weighted(&w, &w.people[host - 1],
+			     (struct kith_service_body){.name = kith_bytes_of("web"),
+							.id = kith_bytes_of(id),
+							.port = (uint16_t)(1 + number),
+							.weight = weight});
+}
+
+/* Asks for the A records of web. Stores the last byte of each, which is the number of its host. */
+static unsigned ask_hosts(uint8_t hosts[MANY])
+{
+	const struct dns_query q = dns_query("web.service.kith", DNS_A);
+	const struct kith_bytes answer = ask(&q, (struct kith_dns_client){.addr = NULL});
+
+	for (size_t i = 0; i < dns_count(answer, 1); i++)
+		hosts[i] = answer.p[q.len + (i + 1) * A_BYTES - 1];
+	return dns_count(answer, 1);
+}
+
+/* The bounds in these tests lie five standard deviations from the mean. */
+static void each_order_is_equally_likely_after_each_other(void **state)
+{
+	unsigned pairs[6][6] = {{0}}, last = 0;
+	uint8_t hosts[MANY] = {0};
+	struct kith_peer *suspect;
+
+	(void)state;
+	open_world(4);
+	for (uint32_t host = 1; host <= 4; host++)
+		offer(host, host, 1);
+	suspect = person_peer(&w.fix, &w.people[3]);
+	kith_peer_set_status(w.fix.n, suspect, KITH_STATUS_SUSPECT, NULL);
+	for (int i = 0; i < 36 * 400; i++) {
+		unsigned order;
+
+		assert_int_equal(ask_hosts(hosts), 4);
+		assert_int_equal(hosts[3], 4);
+		order = 2 * (hosts[0] - 1U) + (hosts[1] < hosts[2]);
+		pairs[last][order]++;
+		last = order;
+	}
+	for (int i = 0; i < 36; i++)
+		assert_in_range(pairs[i / 6][i % 6], 300, 500);
+	kith_peer_set_status(w.fix.n, suspect, KITH_STATUS_ALIVE, NULL);
+	close_world();
+}
+
+static void a_cut_answer_draws_a_fair_subset_and_no_more(void **state)
+{
+	enum { FIT = 29, ANSWERS = 2000 };
+	const struct dns_query none = dns_query("web.service.kith", DNS_AAAA);
+	unsigned named[MANY + 1] = {0};
+	uint8_t hosts[MANY] = {0};
+
+	(void)state;
+	open_world(MANY);
+	for (uint32_t host = 1; host <= MANY; host++)
+		offer(host, host, 1);
+	for (int i = 0; i < ANSWERS; i++) {
+		assert_int_equal(ask_hosts(hosts), FIT);
+		assert_int_equal(kith_dns_last(dns)->picked.drawn, FIT + 1);
+		for (int k = 0; k < FIT; k++)
+			named[hosts[k]]++;
+	}
+	for (int host = 1; host <= MANY; host++)
+		assert_in_range(named[host], 480, 680);
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(dns_count(ask(&none, (struct kith_dns_client){.addr = NULL}), 1),
+				 0);
+	assert_int_equal(kith_dns_last(dns)->picked.drawn, 1);
+	close_world();
+}
+
+/* Host 1 has three light instances, host 2 a heavy one, and host 3 one of weight 0. */
+static void each_instance_with_a_weight_has_one_share(void **state)
+{
+	uint8_t hosts[MANY] = {0};
+	unsigned firsts = 0;
+
+	(void)state;
+	open_world(3);
+	for (uint32_t i = 0; i < 3; i++)
+		offer(1, i, 1);
+	offer(2, 3, 100);
+	offer(3, 4, 0);
+	for (int i = 0; i < 4000; i++) {
+		assert_int_equal(ask_hosts(hosts), 2);
+		assert_int_equal(hosts[0] + hosts[1], 1 + 2);
+		firsts += hosts[0] == 1;
+	}
+	assert_in_range(firsts, 2860, 3140);
+	close_world();
+}
+
+static void distinct_queries_take_bounded_memory(void **state)
+{
+	(void)state;
+	open_world(1);
+	offer(1, 0, 1);
+	for (int i = 0; i < 1000; i++) {
+		char name[64];
+		struct dns_query q;
+
+		snprintf(name, sizeof(name), "tag%d.%s.service.kith", i, i % 2 ? "web" : "none");
+		q = dns_query(name, DNS_A);
+		assert_int_equal(dns_count(ask(&q, (struct kith_dns_client){.addr = NULL}), 1), 0);
+		assert_true(kith_ranked_count(group_of("web")->memos) <=
+			    (KITH_MEMO_NAME_BYTES + KITH_MEMO_INSTANCE_BYTES) /
+				    sizeof(struct kith_dns_choice));
+	}
+	assert_non_null(group_of("web")->memos);
+	assert_null(group_of("none"));
+	churn_turn(&w, 3600 * KITH_SECOND);
+	assert_null(group_of("web")->memos);
+	close_world();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(kept_answers_equal_fresh_ones),
+		cmocka_unit_test(each_order_is_equally_likely_after_each_other),
+		cmocka_unit_test(a_cut_answer_draws_a_fair_subset_and_no_more),
+		cmocka_unit_test(each_instance_with_a_weight_has_one_share),
+		cmocka_unit_test(distinct_queries_take_bounded_memory),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
