@@ -204,6 +204,16 @@ void kith_listed_member_readdress(struct kith_directory *d, struct kith_listed_m
 	d->families.has_news = d->families.has_member_news = true;
 }
 
+/* The local node's first family bears on the addresses of every member. */
+static void follow_addresses(struct kith_directory *d, struct kith_listed_member *e)
+{
+	kith_families_on_addresses(d, e);
+	if (!e->member.self || d->families.count == 0)
+		return;
+	for (uint32_t i = 0; i < kith_ranked_count(d->sets.by_id); i++)
+		kith_listed_member_enqueue(d, &kith_directory_by_id(d, i)->mid);
+}
+
 static struct kith_listed_member *add(struct kith_directory *d, const struct kith_member *m)
 {
 	struct kith_listed_member *e = kith_mem_new(d->alloc, 1, sizeof(*e));
@@ -217,7 +227,7 @@ static struct kith_listed_member *add(struct kith_directory *d, const struct kit
 	link_entry(d, e);
 	touch(d, e);
 	e->modified = kith_directory_pending(d);
-	kith_families_on_addresses(d, e);
+	follow_addresses(d, e);
 	e->first_addr = choose_addr(d, e);
 	return e;
 }
@@ -241,7 +251,7 @@ static bool replace(struct kith_directory *d, struct kith_listed_member *e,
 	touch(d, e);
 	kith_alone_follow(&d->alone, e, &old);
 	if (!kith_members_share_addresses(&old.member, m))
-		kith_families_on_addresses(d, e);
+		follow_addresses(d, e);
 	e->first_addr = choose_addr(d, e);
 	kith_listed_offers_follow(d, e);
 	if (e->name != old.name)

@@ -34,6 +34,7 @@ static void review_all(struct kith_directory *d)
 {
 	for (uint32_t i = 0; i < kith_ranked_count(d->sets.by_id); i++)
 		kith_families_review(d, member_at(d, i));
+	apply_to_all(d);
 }
 
 void kith_families_configure(struct kith_directory *d, bool is_on)
@@ -41,7 +42,6 @@ void kith_families_configure(struct kith_directory *d, bool is_on)
 	if (d->families.is_on == is_on)
 		return;
 	d->families.is_on = is_on;
-	d->families.is_doubted = d->families.broken > 0;
 	review_all(d);
 }
 

@@ -43,7 +43,8 @@ void kith_families_on_addresses(struct kith_directory *d, struct kith_listed_mem
 /* The instance is new, has moved or has recovered, so its server may have started. */
 void kith_families_on_offer(struct kith_directory *d, struct kith_listed_member *m,
 			    const struct kith_listed_offer *e);
-/* Adds the member's paths that programs have looked up, and drops the others. */
+/* Adds the member's paths that programs have looked up, and drops the others. Call
+ * kith_listed_member_readdress() afterwards. */
 void kith_families_review(struct kith_directory *d, struct kith_listed_member *m);
 void kith_families_drop(struct kith_directory *d, struct kith_listed_member *m);
 /* Returns the addresses for the answers; borrowed from the member or the instance. */

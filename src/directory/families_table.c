@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/mem.h"
 #include "directory/families_in.h"
-#include "directory/grade.h"
 
 enum {
 	IPV4_LAST = 1, /* in place of an omitted family */
@@ -166,7 +165,7 @@ struct kith_tested_path *kith_path_want(struct kith_directory *d, struct kith_li
 {
 	const uint16_t port = e->offer.service.port;
 	struct kith_tested_path *p = kith_path_find(m, port);
-	const bool is_usable = kith_offer_is_usable(&e->offer);
+	const struct kith_service *s = &e->offer.service;
 	const bool is_for_member = m->name->lookup_ages > 0 &&
 				   (p != NULL || kith_ranked_count(m->paths) <= MEMBER_PORTS_MAX);
 
@@ -174,8 +173,11 @@ struct kith_tested_path *kith_path_want(struct kith_directory *d, struct kith_li
 	    (e->name->lookup_ages == 0 && !is_for_member))
 		return NULL;
 	/* A server that is known to be down would only cause retries. */
-	if (p == NULL && (is_usable || e->offer.service.health != KITH_SERVICE_CRITICAL))
-		p = add_untested(d, m, port, is_new || !is_usable);
+	if (p == NULL && (s->health != KITH_SERVICE_CRITICAL ||
+			  kith_meta_has_mark(s->meta, KITH_META_FAIL_OPEN)))
+		p = add_untested(d, m, port,
+				 is_new || s->maintenance || s->status == KITH_STATUS_FAILED ||
+					 s->status == KITH_STATUS_LEFT);
 	if (p != NULL && !p->is_active) {
 		p->is_active = true;
 		p->is_awaited = p->basis == KITH_PATH_INHERITED;
@@ -199,10 +201,6 @@ void kith_families_on_addresses(struct kith_directory *d, struct kith_listed_mem
 
 	for (struct kith_link *l = t->all.next; m->member.self && l != &t->all; l = l->next)
 		kith_path_hurry(t, kith_path_of(l));
-	/* The first family may have changed. */
-	for (uint32_t i = 0; m->member.self && t->count > 0 && i < kith_ranked_count(d->sets.by_id);
-	     i++)
-		kith_listed_member_enqueue(d, &kith_directory_by_id(d, i)->mid);
 	for (uint32_t i = 0; i < kith_ranked_count(m->paths); i++)
 		kith_path_hurry(t, path_at(m, i));
 	if (is_dual(m))
@@ -244,7 +242,6 @@ void kith_families_review(struct kith_directory *d, struct kith_listed_member *m
 		else
 			drop(d, p);
 	}
-	kith_listed_member_readdress(d, m);
 }
 
 /* --- answers --- */

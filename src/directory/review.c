@@ -114,6 +114,7 @@ void kith_review(struct kith_directory *d, const struct kith_review *r)
 
 		kith_list_remove(&m->in_review);
 		kith_families_review(d, m);
+		kith_listed_member_readdress(d, m);
 		review_member(d, r, m);
 	}
 }
