@@ -99,6 +99,8 @@ libkith_core_la_SOURCES = \
 	%D%/local/rotate.h \
 	%D%/members/budget.c \
 	%D%/members/budget.h \
+	%D%/members/census.c \
+	%D%/members/census.h \
 	%D%/members/coord.c \
 	%D%/members/coord.h \
 	%D%/members/deltas.c \

@@ -74,7 +74,7 @@ void kith_state_log(struct kith_daemon *d)
 	kith_node_view(d->host.node, &v);
 	snprintf(text, sizeof text, "%u alive, %u restarting, %u suspect, %u failed, %u left%s%s",
 		 v.alive, v.restarting, v.suspect, v.failed, v.left,
-		 d->app.is_isolated ? ", isolated" : "", v.joined ? "" : ", not joined");
+		 v.isolated ? ", isolated" : "", v.joined ? "" : ", not joined");
 	line(d, "members", text);
 	log_members(d);
 	log_seeds(d);

@@ -3,7 +3,6 @@
 #include "base/histogram.h"
 #include "base/time.h"
 #include "host/clock.h"
-#include "query/state/isolation.h"
 #include <string.h>
 
 static void on_trace(struct kith_daemon *d, const struct kith_out *out)
@@ -20,8 +19,6 @@ static void on_trace(struct kith_daemon *d, const struct kith_out *out)
 
 static void on_node_event(struct kith_daemon *d, const struct kith_event *e)
 {
-	if (e->kind == KITH_EVENT_ISOLATED || e->kind == KITH_EVENT_REJOINED)
-		return; /* update_isolation() decides */
 	kith_events_log(d, e);
 	kith_rpc_event(d->rpc, kith_control_time(), e);
 	kith_app_event(&d->app, kith_control_time(), e);
@@ -59,18 +56,6 @@ static void drain_node(struct kith_daemon *d)
 	}
 }
 
-static void update_isolation(struct kith_daemon *d)
-{
-	const struct kith_rpc_time t = kith_control_time();
-	struct kith_event e = {.unix_ms = t.unix_ms};
-
-	if (!kith_isolation_update(&d->app, t))
-		return;
-	e.kind = d->app.is_isolated ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED;
-	kith_events_log(d, &e);
-	kith_app_event(&d->app, t, &e);
-}
-
 static void set_deadline(struct kith_daemon *d, kith_us at)
 {
 	at = kith_us_min(at, kith_rpc_deadline(d->rpc));
@@ -97,7 +82,6 @@ static void on_prepare(struct ev_loop *loop, ev_prepare *prepare, int events)
 	kith_checker_turn(d->checker);
 	drain_node(d); /* the history gets an event before its consequences */
 	kith_events_release_joins(d);
-	update_isolation(d);
 	kith_app_tick(&d->app, kith_control_time());
 	kith_rpc_tick(d->rpc, kith_control_time());
 	kith_network_problems_turn(&d->network_problems, d->host.log, &d->app);

@@ -177,8 +177,6 @@ libkith_query_la_SOURCES = \
 	%D%/state/history.c \
 	%D%/state/history.h \
 	%D%/state/host.h \
-	%D%/state/isolation.c \
-	%D%/state/isolation.h \
 	%D%/state/members.c \
 	%D%/state/members.h \
 	%D%/state/metrics.c \

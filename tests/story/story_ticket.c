@@ -117,12 +117,52 @@ static void a_replaced_host_does_not_return_through_its_successor(void **state)
 	}
 }
 
+static bool is_isolated(struct cluster *c, uint32_t i)
+{
+	struct kith_view view;
+
+	cluster_view(c, i, &view);
+	return view.isolated;
+}
+
+/* With at most one host down, no node is isolated, however many members that host has been. */
+static void a_crashing_container_isolates_nobody_and_hides_no_cut(void **state)
+{
+	enum { SEED, PEER, CUT_A, CUT_B, FIRST_LIFE, COUNT = FIRST_LIFE + 5 };
+	struct cluster *c = story_new(COUNT, 1320);
+	const uint32_t ticket = cluster_ticket_add(c, "ticket", "*");
+
+	(void)state;
+	cluster_start(c, SEED);
+	for (uint32_t i = PEER; i < COUNT; i++) {
+		cluster_admit(c, i, ticket);
+		cluster_renew(c, i, 86400); /* a ticket's host signs its certificate when it starts */
+		cluster_start(c, i);
+		cluster_join(c, i, SEED);
+		cluster_run(c, 10 * S);
+		assert_false(is_isolated(c, SEED) || is_isolated(c, i));
+		if (i < FIRST_LIFE)
+			continue;
+		cluster_crash(c, i);
+		cluster_wait_status(c, SEED, i, KITH_STATUS_FAILED, 30 * S);
+		assert_false(is_isolated(c, SEED) || is_isolated(c, PEER));
+	}
+	cluster_crash(c, CUT_A);
+	cluster_crash(c, CUT_B);
+	cluster_run(c, 30 * S);
+	assert_true(is_isolated(c, SEED) && is_isolated(c, PEER));
+	cluster_run(c, 600 * S);
+	assert_false(is_isolated(c, SEED) || is_isolated(c, PEER));
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_may_admit),
 		cmocka_unit_test(each_has_the_ticket),
 		cmocka_unit_test(a_replaced_host_does_not_return_through_its_successor),
+		cmocka_unit_test(a_crashing_container_isolates_nobody_and_hides_no_cut),
 	};
 
 	return story_run(tests);

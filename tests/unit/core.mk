@@ -44,6 +44,7 @@ unit_tests += \
 	%D%/core/local/test_core_partner \
 	%D%/core/local/test_core_seed \
 	%D%/core/members/test_core_coord \
+	%D%/core/members/test_core_census \
 	%D%/core/members/test_core_flap \
 	%D%/core/members/test_core_ledger \
 	%D%/core/members/test_core_lost \
@@ -103,6 +104,7 @@ tests_unit_core_local_test_core_own_LDADD = $(core_ldadd)
 tests_unit_core_local_test_core_partner_LDADD = $(core_ldadd)
 tests_unit_core_local_test_core_seed_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_coord_LDADD = $(core_ldadd)
+tests_unit_core_members_test_core_census_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_flap_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_ledger_LDADD = $(core_ldadd)
 tests_unit_core_members_test_core_lost_LDADD = $(core_ldadd)

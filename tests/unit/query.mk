@@ -21,7 +21,6 @@ unit_tests += \
 	%D%/query/request/test_query_conn \
 	%D%/query/request/test_query_threats \
 	%D%/query/state/test_query_filter \
-	%D%/query/state/test_query_isolation \
 	%D%/query/calls/test_query_join \
 	%D%/query/state/test_query_metrics \
 	%D%/query/front/serf/test_query_monitor \
@@ -55,7 +54,6 @@ tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
 # This one reads a real node.
 tests_unit_query_codec_test_query_expr_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_filter_LDADD = $(query_ldadd)
-tests_unit_query_state_test_query_isolation_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_join_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_hcl_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_json_LDADD = $(query_ldadd)

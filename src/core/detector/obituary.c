@@ -23,7 +23,7 @@ static void add_suspicions(struct kith_packet *pk, const struct kith_peer *about
 void kith_obituary_carry(const struct kith_node *n, struct kith_packet *pk)
 {
 	if (kith_peer_is_up(pk->to) || n->peers->unrepaired > 0 ||
-	    !(kith_isolation_is_recent(n) || pk->to->is_long_failed))
+	    !(kith_mass_failure_is_recent(n) || pk->to->is_long_failed))
 		add_suspicions(pk, pk->to);
 }
 

@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "core/local/own.h"
 #include "core/local/rotate.h"
+#include "core/members/isolation.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/runtime/state.h"
@@ -80,6 +81,7 @@ static void tell(struct kith_node *n)
 	if (differs == c->differs || (differs && kith_us_elapsed(c->since, n->now) < KITH_CLOCK_WAIT))
 		return;
 	c->differs = differs;
+	kith_isolation_on_clock(n, differs);
 	kith_out_event(n, &e);
 }
 

@@ -96,7 +96,7 @@ static bool is_awaited(const struct kith_node *n, const struct kith_dial *d)
 /* Whether it would tell us something that those do not whom we probe. */
 static bool is_wanted(const struct kith_node *n, const struct kith_dial *d)
 {
-	const bool is_cut_off = n->peers->isolated || !has_company(n);
+	const bool is_cut_off = n->peers->has_mass_failure || !has_company(n);
 
 	if (is_hint(n, d) && !n->partners->is_joined)
 		return true; /* its address may be that of a member that was up in our last life */
@@ -443,7 +443,7 @@ void kith_join_wake(struct kith_node *n)
 
 	for (i = 0; i < n->join->seed_count; i++)
 		n->join->dials[i].is_alias = false; /* it may have led to the lost member */
-	if (!is_running(n) || (has_company(n) && !n->peers->isolated))
+	if (!is_running(n) || (has_company(n) && !n->peers->has_mass_failure))
 		return;
 	for (i = 0; (d = dial_at(n, i)) != NULL; i++)
 		if (is_idle(d))

@@ -62,7 +62,7 @@ void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
 	struct kith_flap *f;
 	bool is_shared;
 
-	if (l == NULL || kith_isolation_is_recent(n)) /* the network was at fault */
+	if (l == NULL || kith_mass_failure_is_recent(n)) /* the network was at fault */
 		return;
 	f = &l->flap;
 	is_shared = shares_outage(n, p);

@@ -6,7 +6,7 @@
  * is quarantined: here its status goes on to change, and is told to nobody until it has not
  * returned for KITH_QUARANTINE_FIRST, or an operator releases it. Each repeat doubles that time.
  *
- * An announced absence costs nothing. Nor does a return while we are isolated, or soon after: then
+ * An announced absence costs nothing. Nor does a return in a mass failure, or soon after: then
  * many came back at once, and it was the network that failed. Members that fail together and
  * return together share a link, so their returns cost nothing either.
  *

@@ -1,18 +1,28 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/members/isolation.h"
 
+#include "base/mem.h"
+#include "core/members/census.h"
 #include "core/members/peer.h"
+#include "core/members/talk.h"
+#include "core/runtime/clock.h"
 #include "core/runtime/state.h"
+#include "core/trust/trust.h"
+
+#define DETECTION_US (30 * KITH_SECOND) /* a member still ran this long before its verdict */
+/* The pause after a census, which walks all members. The end of a cut needs no census. */
+#define PAUSE_PER_MEMBER_US ((kith_us)100)
+#define ISOLATED_PAUSE_PER_MEMBER_US KITH_MS
 
 bool kith_peer_is_stopped(const struct kith_peer *p)
 {
 	return p->status == KITH_STATUS_FAILED && p->record->body.state == KITH_MEMBER_RESTARTING;
 }
 
-bool kith_isolation_is_recent(const struct kith_node *n)
+bool kith_mass_failure_is_recent(const struct kith_node *n)
 {
-	return n->peers->isolated ||
-	       kith_us_elapsed(n->peers->rejoined, n->now) < KITH_FLAP_REJOINED;
+	return n->peers->has_mass_failure ||
+	       kith_us_elapsed(n->peers->mass_failure_end, n->now) < KITH_FLAP_REJOINED;
 }
 
 void kith_isolation_count_out(struct kith_node *n, const struct kith_peer *p)
@@ -38,18 +48,107 @@ void kith_isolation_sweep(struct kith_node *n)
 	kith_isolation_judge(n);
 }
 
+static bool is_over_a_third(const struct kith_node *n, uint64_t missing)
+{
+	return missing >= 2 && missing * 3 > missing + kith_peers_present(n);
+}
+
+static struct kith_life life_of(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_certificate *c = &p->certificate->c;
+	const struct kith_talk *talk = kith_talk_of(n, p);
+	struct kith_life l = {.name = c->name,
+			      .is_of_ticket = kith_trust_is_by_ticket(n, c),
+			      .serial = c->serial};
+	kith_us last_sign = p->since - DETECTION_US;
+
+	if (talk != NULL && talk->heard != KITH_NEVER)
+		last_sign = kith_us_max(last_sign, talk->heard);
+	l.end_unix_ms = kith_wall_unix_ms(n) - (n->now - last_sign) / KITH_MS;
+	if (kith_peer_is_present(p))
+		l.state = p->is_unconfirmed ? KITH_LIFE_UNCONFIRMED : KITH_LIFE_UP;
+	else
+		l.state = p->status == KITH_STATUS_LEFT ? KITH_LIFE_LEFT : KITH_LIFE_FAILED;
+	return l;
+}
+
+/* Returns the missing hosts, or UINT32_MAX without memory. Sets the timer to the first failure's
+ * expiry. */
+static uint32_t take_census(struct kith_node *n)
+{
+	struct kith_peers *ps = n->peers;
+	struct kith_life *lives = kith_mem_new(&n->alloc, ps->count, sizeof(*lives));
+	uint32_t count = 0, missing;
+
+	kith_timer_stop(n, &ps->census);
+	if (lives == NULL)
+		return UINT32_MAX;
+	for (uint32_t at = 0; at < ps->count; at++) {
+		const struct kith_peer *p = kith_ring_at(n, at);
+
+		if (p->status == KITH_STATUS_FAILED) {
+			if (kith_peer_is_stopped(p) || n->now - p->since >= KITH_FAILURE_RECENT)
+				continue;
+			kith_timer_set_earlier(n, &ps->census, p->since + KITH_FAILURE_RECENT);
+		}
+		lives[count++] = life_of(n, p);
+	}
+	missing = kith_census_missing(&n->alloc, lives, count, ps->clock_differs);
+	kith_mem_free(&n->alloc, lives);
+	return missing;
+}
+
+/* Between two censuses, the last verdict stands. */
+static bool is_isolated(struct kith_node *n)
+{
+	struct kith_peers *ps = n->peers;
+	bool is;
+
+	if (!ps->has_mass_failure || kith_peers_present(n) <= 1) {
+		kith_timer_stop(n, &ps->census);
+		return ps->has_mass_failure;
+	}
+	if (n->now < ps->next_census_at) {
+		kith_isolation_judge_soon(n);
+		return ps->isolated;
+	}
+	is = is_over_a_third(n, take_census(n));
+	ps->next_census_at =
+		n->now + ps->count * (is ? ISOLATED_PAUSE_PER_MEMBER_US : PAUSE_PER_MEMBER_US);
+	return is;
+}
+
 void kith_isolation_judge(struct kith_node *n)
 {
 	struct kith_peers *ps = n->peers;
 	const uint32_t failed = ps->by_status[KITH_STATUS_FAILED] - ps->stopped -
 				(kith_peers_present(n) > 1 ? ps->long_failed : 0);
-	const bool is = failed >= 2 && failed * 3 > failed + kith_peers_present(n);
-	struct kith_event e = {.kind = is ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};
+	struct kith_event e = {.kind = ps->isolated ? KITH_EVENT_REJOINED : KITH_EVENT_ISOLATED};
 
-	if (is == ps->isolated)
+	if (ps->has_mass_failure && !is_over_a_third(n, failed))
+		ps->mass_failure_end = n->now;
+	ps->has_mass_failure = is_over_a_third(n, failed);
+	if (is_isolated(n) == ps->isolated)
 		return;
-	ps->isolated = is;
-	if (!is)
-		ps->rejoined = n->now;
+	ps->isolated = !ps->isolated;
 	kith_out_event(n, &e);
+}
+
+void kith_isolation_judge_soon(struct kith_node *n)
+{
+	if (n->peers->has_mass_failure)
+		kith_timer_set_earlier(n, &n->peers->census,
+				       kith_us_max(n->now, n->peers->next_census_at));
+}
+
+void kith_isolation_on_timer(struct kith_node *n, void *owner)
+{
+	(void)owner;
+	kith_isolation_judge(n);
+}
+
+void kith_isolation_on_clock(struct kith_node *n, bool differs)
+{
+	n->peers->clock_differs = differs;
+	kith_isolation_judge_soon(n);
 }

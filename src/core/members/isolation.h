@@ -2,10 +2,13 @@
 /*
  * core/members/isolation.h: decides whether the local node may be cut off.
  *
- * It is isolated while more than a third of the members are failed, and at least two. Members that
- * left or announced their stop do not count, because their silence has a known cause. Nor do
+ * A mass failure lasts while more than a third of the members are failed, and at least two. Members
+ * that left or announced their stop do not count, because their silence has a known cause. Nor do
  * members that failed long ago, unless no other member is left: a cluster of spot instances
- * collects many of those.
+ * collects many of those. The protocol then prepares for many returns, which cost by the member.
+ *
+ * The node is isolated if the missing hosts (census.h) pass that threshold too. Only this verdict
+ * leaves the core, in the view and in events.
  */
 #ifndef KITH_CORE_ISOLATION_H
 #define KITH_CORE_ISOLATION_H
@@ -14,8 +17,8 @@
 
 /* Returns whether the member announced a restart and did not come back in time. */
 bool kith_peer_is_stopped(const struct kith_peer *p);
-/* Returns whether the node is isolated, or was within KITH_FLAP_REJOINED. */
-bool kith_isolation_is_recent(const struct kith_node *n);
+/* Returns whether a mass failure lasts, or ended within KITH_FLAP_REJOINED. */
+bool kith_mass_failure_is_recent(const struct kith_node *n);
 /* These two enclose every change of a member's status or record. */
 void kith_isolation_count_out(struct kith_node *n, const struct kith_peer *p);
 void kith_isolation_count_in(struct kith_node *n, struct kith_peer *p);
@@ -23,5 +26,9 @@ void kith_isolation_count_in(struct kith_node *n, struct kith_peer *p);
 void kith_isolation_sweep(struct kith_node *n);
 /* Call it after the member counts changed. Emits KITH_EVENT_ISOLATED or KITH_EVENT_REJOINED. */
 void kith_isolation_judge(struct kith_node *n);
+/* Call it after any other change of a member. */
+void kith_isolation_judge_soon(struct kith_node *n);
+/* Reports whether the local clock differs from the cluster's. */
+void kith_isolation_on_clock(struct kith_node *n, bool differs);
 
 #endif

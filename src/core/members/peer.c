@@ -59,9 +59,10 @@ bool kith_peers_init(struct kith_node *n, const uint64_t secret[2])
 
 	kith_slab_init(&ps->table, &n->alloc, sizeof(struct kith_peer));
 	kith_map_init(&ps->by_sid, &n->alloc, secret, sid_key_of, &ps->table);
-	ps->gone_due = ps->rejoined = KITH_NEVER;
+	ps->gone_due = ps->mass_failure_end = KITH_NEVER;
 	ps->expiry_due_s = UINT32_MAX;
-	return kith_zones_reserve(n) && kith_timer_init(n, &ps->sweep, KITH_TIMER_SWEEP, NULL);
+	return kith_zones_reserve(n) && kith_timer_init(n, &ps->sweep, KITH_TIMER_SWEEP, NULL) &&
+	       kith_timer_init(n, &ps->census, KITH_TIMER_CENSUS, NULL);
 }
 
 static void peer_free(struct kith_node *n, struct kith_peer *p)
@@ -93,6 +94,7 @@ void kith_peers_fini(struct kith_node *n)
 	kith_deltas_fini(&ps->deltas, &n->alloc);
 	kith_map_fini(&ps->by_sid);
 	kith_timer_fini(n, &ps->sweep);
+	kith_timer_fini(n, &ps->census);
 	memset(ps, 0, sizeof(*ps));
 }
 
@@ -150,6 +152,7 @@ static void set_facts(struct kith_node *n, struct kith_peer *p, struct kith_cert
 void kith_peer_changed(struct kith_node *n, const struct kith_peer *p)
 {
 	n->peers->changes++;
+	kith_isolation_judge_soon(n);
 	kith_deltas_add(&n->peers->deltas, &n->alloc, n->peers->count, &p->record->mid, NULL);
 }
 

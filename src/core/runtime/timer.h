@@ -49,6 +49,7 @@ struct kith_node;
 	X(LEAVE, kith_leave_on_timer) \
 	X(READINESS, kith_readiness_on_timer) \
 	X(RELEASE, kith_flap_on_release) \
+	X(CENSUS, kith_isolation_on_timer) \
 	X(SWEEP, kith_lifecycle_on_sweep)
 enum kith_timer_kind {
 #define X(name, handler) KITH_TIMER_##name,

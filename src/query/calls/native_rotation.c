@@ -48,7 +48,9 @@ void kith_native_rotation(struct kith_request *r)
 	struct kith_key_rotation rotation;
 	struct kith_revoked revoked;
 	uint32_t revocations = 0; /* a checksum, so that an expiry cannot hide a new one */
+	struct kith_view view;
 
+	kith_node_view(r->s->host.node, &view);
 	kith_node_rotation(r->s->host.node, &rotation);
 	kith_hex_write(rotation.announcement.p, rotation.announcement.len, hex);
 	for (uint32_t cursor = 0; kith_node_revocations(r->s->host.node, &cursor, &revoked);)
@@ -57,7 +59,7 @@ void kith_native_rotation(struct kith_request *r)
 	kith_write_key_text(&r->w, "announcement", hex);
 	kith_write_key_u64(&r->w, "number", rotation.number);
 	kith_write_key_u64(&r->w, "revocations", revocations);
-	kith_write_key_bool(&r->w, "may_be_cut_off", r->s->is_isolated);
+	kith_write_key_bool(&r->w, "may_be_cut_off", view.isolated);
 	for (enum group group = 0; group < GROUP_COUNT; group++)
 		write_group(r, group, rotation.number);
 	kith_reply_end(r);

@@ -126,6 +126,7 @@ static enum kith_call_verdict verdict_silent(const struct kith_app *s, const str
 {
 	const bool is_suspect = m->status == KITH_STATUS_SUSPECT;
 	const struct clues c = clues_of(s->host.node, m);
+	struct kith_view view;
 
 	if (c.is_refused)
 		return is_suspect ? KITH_CALL_VERDICT_SUSPECT_REFUSED
@@ -134,7 +135,8 @@ static enum kith_call_verdict verdict_silent(const struct kith_app *s, const str
 		return KITH_CALL_VERDICT_ONE_WAY;
 	if (c.is_stopped)
 		return KITH_CALL_VERDICT_STOPPED;
-	if (s->is_isolated)
+	kith_node_view(s->host.node, &view);
+	if (view.isolated)
 		return KITH_CALL_VERDICT_CUT_OFF;
 	if (c.is_kept)
 		return KITH_CALL_VERDICT_UNKNOWN;

@@ -67,7 +67,6 @@ void kith_condition_look(struct kith_condition *s, struct kith_app *app)
 	/* Without memory it is the former one. */
 	(void)!kith_directory_follow(app->host.directory, app->t.now);
 	kith_node_view(node, &s->view);
-	s->view.isolated = app->is_isolated;
 	kith_node_self(node, &s->self);
 	kith_node_stats(node, &s->stats);
 	kith_node_feedback(node, &s->feedback);

@@ -122,8 +122,6 @@ struct kith_app {
 		kith_us update_at;
 	} feeds;
 
-	bool is_isolated; /* query/state/isolation.h */
-	kith_us next_census_at;
 
 	struct kith_survey *survey; /* owned; query/broadcast/fleet.h */
 	kith_us next_survey_at;

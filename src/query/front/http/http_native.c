@@ -229,7 +229,7 @@ static void write_headers(struct kith_http_call *c, uint64_t index)
 	kith_http_header_u64(c, "X-Kith-Index", index != 0 ? index : c->host->directory->index);
 	if (age != KITH_NEVER)
 		kith_http_header_u64(c, "X-Kith-Age-Ms", (uint64_t)(age / KITH_MS));
-	kith_http_header(c, "X-Kith-Isolated", c->host->app->is_isolated ? "true" : "false");
+	kith_http_header(c, "X-Kith-Isolated", view.isolated ? "true" : "false");
 	kith_http_header(c, "Cache-Control", "no-store");
 }
 

@@ -273,11 +273,11 @@ static void a_cut_costs_nothing(void **state)
 		other = person_peer(&s.f, &s.others[0]);
 		fails(&s, other);
 		fails(&s, s.peer);
-		assert_true(s.f.n->peers->isolated);
+		assert_true(s.f.n->peers->has_mass_failure);
 		says(&s, KITH_MEMBER_ALIVE);
 		s.others[0].seq++;
 		(void)person_known(&s.f, &s.others[0]);
-		assert_false(s.f.n->peers->isolated);
+		assert_false(s.f.n->peers->has_mass_failure);
 	}
 	assert_int_equal(quarantined(&s), 0);
 	fix_end(&s.f);

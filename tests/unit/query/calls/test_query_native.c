@@ -56,7 +56,7 @@ static void an_envelope_tells_age_and_index(void **state)
 			    "'version':{'kithd':'0.1.0','libkith':'0.1.0',"
 			    "'protocol_min':1,'protocol_max':4}}");
 	w.node->view.answered = w.t.now - 1500 * KITH_MS;
-	w.app.is_isolated = true;
+	w.node->view.isolated = true;
 	/* A change in the same millisecond moves the index by one, one later to its time; what is
 	 * no change of a member moves nothing. */
 	rpc_world_event(&w, &(struct kith_event){.kind = KITH_EVENT_SUSPECT});
@@ -336,7 +336,7 @@ static void silence_has_reasons(void **state)
 	expect_verdict("unknown");
 	add_why(KITH_WHY_ROUND, KITH_PATH_DIRECT | KITH_PATH_TCP_TIMEOUT, false);
 	expect_verdict("silent");
-	w.app.is_isolated = true;
+	w.node->view.isolated = true;
 	expect_verdict("cut_off");
 	add_why(KITH_WHY_SUSPICION, KITH_PATH_DIRECT | KITH_PATH_TCP_ACCEPTED, false);
 	expect_verdict("stopped");
@@ -344,7 +344,7 @@ static void silence_has_reasons(void **state)
 	expect_verdict("stopped");
 	/* Its host went down meanwhile. */
 	add_why(KITH_WHY_ROUND, KITH_PATH_DIRECT | KITH_PATH_TCP_TIMEOUT, false);
-	w.app.is_isolated = false;
+	w.node->view.isolated = false;
 	expect_verdict("suspect_silent");
 	m->heard = m->since + 1;
 	expect_verdict("one_way");

@@ -141,7 +141,7 @@ static void the_first_word_is_the_worst_that_holds(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'1 member failed'");
 	fake_node_add(w.node, "db-2", KITH_STATUS_FAILED, w.t.now);
 	rpc_holds(ask("kith.status", "{}"), "'state':'degraded','message':'2 members failed'");
-	w.app.is_isolated = true;
+	w.node->view.isolated = true;
 	rpc_holds(ask("kith.status", "{}"), "'state':'isolated'");
 	rpc_holds(ask("kith.status", "{}"), "'code':'isolated'");
 	rpc_ask(&w, c, "kith.leave", 1, "{}");

@@ -182,7 +182,7 @@ static void an_answer_tells_how_old_it_is(void **state)
 {
 	(void)state;
 	w.rpc.node->view.answered = w.rpc.t.now - 1500 * KITH_MS;
-	w.rpc.app.is_isolated = true;
+	w.rpc.node->view.isolated = true;
 	http_is(&w, "GET /kith/v1/status", 200);
 	http_holds(&w, "\"age_ms\":1500,\"isolated\":true");
 	assert_string_equal(http_header(&w, "X-Kith-Age-Ms"), "1500");
