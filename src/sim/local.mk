@@ -43,6 +43,8 @@ libkith_sim_la_SOURCES = \
 	%D%/experiments/experiment.h \
 	%D%/experiments/result.c \
 	%D%/experiments/result.h \
+	%D%/scenario/observers.c \
+	%D%/scenario/observers.h \
 	%D%/scenario/scenario.c \
 	%D%/scenario/scenario.h \
 	%D%/scenario/verbs.c \

@@ -4,6 +4,7 @@
 #include "base/encoding.h"
 #include "sim/common/args.h"
 #include "sim/world/report.h"
+#include "sim/scenario/observers.h"
 #include "sim/scenario/verbs.h"
 
 #include <assert.h>
@@ -356,7 +357,9 @@ struct cluster *scenario_run(struct scenario *s, const uint64_t *seed, const str
 			continue;
 		if (look->events)
 			printf("%11.6f %s\n", (double)(c->world.now - WORLD_START) / 1e6, st->text);
+		s->line = st->line;
 		st->verb->run(s, st->values);
+		observers_review(s);
 	}
 	snprintf(s->where, sizeof(s->where), "%s: at the end", s->file);
 	scenario_settle(s);

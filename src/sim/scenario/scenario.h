@@ -61,6 +61,8 @@ struct scenario {
 
 	/* While it runs. */
 	struct cluster *cluster;
+	unsigned line;    /* of the current statement */
+	struct unobserved *unobserved; /* owned list, empty after a run; see observers_await() */
 	kith_us mark;     /* time of the last `mark`, or of the start */
 	uint8_t *remains; /* owned; by host, bits of what may still hold at the end */
 	char where[SCENARIO_LINE_MAX + 128]; /* file:line: the statement, for a failure */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/scenario/verbs_claim.h"
 
+#include "sim/scenario/observers.h"
 #include "sim/world/answers.h"
 #include "sim/world/offers.h"
 
@@ -10,7 +11,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-typedef struct scenario scn;
 typedef const struct scenario_value value;
 
 /* --- time and claims --------------------------------------------------------------------------- */
@@ -23,9 +23,11 @@ void scenario_run_run(struct scenario *s, const struct scenario_value *v)
 void scenario_run_agree(struct scenario *s, const struct scenario_value *v)
 {
 	const kith_us began = s->cluster->world.now;
+	const struct observers observers = observers_choose(s, NULL, NULL);
 
 	cluster_wait_all_see_all(s->cluster, v[0].us);
 	cluster_wait_equal_roots(s->cluster, v[0].us - (s->cluster->world.now - began));
+	observers_require(&observers);
 }
 
 static bool have_joined(struct cluster *c, void *arg)
@@ -61,30 +63,17 @@ static bool have_exited(struct cluster *c, void *arg)
 
 void scenario_run_exited(struct scenario *s, const struct scenario_value *v)
 {
+	for (uint32_t i = 0; i < v[0].host_count; i++) {
+		const struct cluster_node *n = &s->cluster->nodes[v[0].hosts[i]];
+
+		CLUSTER_CHECK(s->cluster, n->starts > 0, "%s has never run: start it first", n->name);
+	}
 	cluster_wait(s->cluster, v[1].us, have_exited, (void *)(uintptr_t)v, "the hosts have exited");
 }
 
-/* Who is asked when the line does not say: everybody running and in touch but those asked about. */
-static bool is_observer(scn *s, value *at, value *who, uint32_t h)
-{
-	const struct cluster *c = s->cluster;
-	uint32_t i;
-
-	if (at->given) {
-		for (i = 0; i < at->host_count; i++)
-			if (at->hosts[i] == h)
-				return true;
-		return false;
-	}
-	for (i = 0; i < who->host_count; i++)
-		if (who->hosts[i] == h)
-			return false;
-	return c->nodes[h].node != NULL && !c->net.hosts[h].stopped && !c->net.hosts[h].offline;
-}
-
 struct asked {
-	scn *s;
-	value *who, *at;
+	struct observers observers;
+	value *who;
 	int status;
 	bool any; /* one pair suffices */
 };
@@ -95,10 +84,11 @@ static bool holds(struct cluster *c, void *arg)
 	uint32_t o, w;
 
 	for (o = 0; o < c->count; o++) {
-		if (!is_observer(q->s, q->at, q->who, o))
+		if (!observers_has(&q->observers, o, CLUSTER_ANY))
 			continue;
 		for (w = 0; w < q->who->host_count; w++)
-			if ((cluster_status(c, o, q->who->hosts[w]) == q->status) == q->any)
+			if ((cluster_status(c, o, q->who->hosts[w]) == q->status) == q->any &&
+			    observers_has(&q->observers, o, q->who->hosts[w]))
 				return q->any;
 	}
 	return !q->any;
@@ -114,7 +104,7 @@ static bool holds_somewhere(struct cluster *c, void *arg)
 
 void scenario_run_is(struct scenario *s, const struct scenario_value *v)
 {
-	struct asked q = {s, &v[0], &v[2], v[1].status, false};
+	struct asked q = {observers_choose(s, &v[2], &v[0]), &v[0], v[1].status, false};
 
 	CLUSTER_CHECK(s->cluster, holds(s->cluster, &q), "the hosts are not in the expected state");
 }
@@ -122,7 +112,7 @@ void scenario_run_is(struct scenario *s, const struct scenario_value *v)
 /* The pair of the boundary: at no observer before `after`, at each of them by `within`. */
 void scenario_run_wait(struct scenario *s, const struct scenario_value *v)
 {
-	struct asked q = {s, &v[0], &v[2], v[1].status, false};
+	struct asked q = {observers_choose(s, &v[2], &v[0]), &v[0], v[1].status, false};
 	struct cluster *c = s->cluster;
 	const kith_us from = v[5].given ? s->mark : c->world.now;
 
@@ -132,6 +122,7 @@ void scenario_run_wait(struct scenario *s, const struct scenario_value *v)
 		CLUSTER_CHECK(c, !cluster_try_wait(c, from + v[3].us - c->world.now, holds_somewhere, &q),
 			      "a host saw the state earlier than %.3f s", (double)v[3].us / 1e6);
 	cluster_wait(c, from + v[4].us - c->world.now, holds, &q, "the hosts reach the expected state");
+	observers_require(&q.observers);
 }
 
 void scenario_run_mark(struct scenario *s, const struct scenario_value *v)
@@ -153,16 +144,18 @@ void scenario_run_never(struct scenario *s, const struct scenario_value *v)
 			cluster_forbid(s->cluster, v[2].hosts[k], v[0].hosts[i],
 				       (enum kith_status)v[1].status);
 	}
+	observers_await(s, &v[2], &v[0], true);
 }
 
 void scenario_run_allow(struct scenario *s, const struct scenario_value *v)
 {
 	(void)v;
+	observers_settle(s);
 	cluster_allow_all(s->cluster);
 }
 
 struct tagged {
-	scn *s;
+	struct observers observers;
 	value *v;
 };
 
@@ -173,25 +166,27 @@ static bool is_tagged(struct cluster *c, void *arg)
 	uint32_t o, w;
 
 	for (o = 0; o < c->count; o++)
-		for (w = 0; is_observer(t->s, &v[3], &v[0], o) && w < v[0].host_count; w++)
-			if (!cluster_tag_is(c, o, v[0].hosts[w], v[1].word, v[2].word))
+		for (w = 0; w < v[0].host_count; w++)
+			if (observers_has(&t->observers, o, v[0].hosts[w]) &&
+			    !cluster_tag_is(c, o, v[0].hosts[w], v[1].word, v[2].word))
 				return false;
 	return true;
 }
 
 void scenario_run_tagged(struct scenario *s, const struct scenario_value *v)
 {
-	struct tagged t = {s, v};
+	struct tagged t = {observers_choose(s, &v[3], &v[0]), v};
 
 	cluster_wait(s->cluster, v[4].us, is_tagged, &t, "the given hosts see the tag");
+	observers_require(&t.observers);
 }
 
 /* --- services ---------------------------------------------------------------------------------- */
 
 /* Whether all observers list it on this port; 0: none lists it as usable. */
 struct offered {
-	scn *s;
-	value *hosts, *at;
+	struct observers observers;
+	value *hosts;
 	const char *name;
 	uint16_t port;
 };
@@ -202,24 +197,27 @@ static bool is_offered(struct cluster *c, void *arg)
 	uint32_t o, w;
 
 	for (o = 0; o < c->count; o++)
-		for (w = 0; is_observer(f->s, f->at, f->hosts, o) && w < f->hosts->host_count; w++)
-			if (cluster_offered(c, o, f->hosts->hosts[w], f->name) != f->port)
+		for (w = 0; w < f->hosts->host_count; w++)
+			if (observers_has(&f->observers, o, f->hosts->hosts[w]) &&
+			    cluster_offered(c, o, f->hosts->hosts[w], f->name) != f->port)
 				return false;
 	return true;
 }
 
 void scenario_run_offered(struct scenario *s, const struct scenario_value *v)
 {
-	struct offered f = {s, &v[0], &v[3], v[1].word, (uint16_t)v[2].number};
+	struct offered f = {observers_choose(s, &v[3], &v[0]), &v[0], v[1].word, (uint16_t)v[2].number};
 
 	cluster_wait(s->cluster, v[4].us, is_offered, &f, "the given hosts list the service");
+	observers_require(&f.observers);
 }
 
 void scenario_run_missing(struct scenario *s, const struct scenario_value *v)
 {
-	struct offered f = {s, &v[0], &v[2], v[1].word, 0};
+	struct offered f = {observers_choose(s, &v[2], &v[0]), &v[0], v[1].word, 0};
 
 	cluster_wait(s->cluster, v[3].us, is_offered, &f, "the given hosts no longer list the service");
+	observers_require(&f.observers);
 }
 
 void scenario_run_steady(struct scenario *s, const struct scenario_value *v)
@@ -232,16 +230,20 @@ void scenario_run_steady(struct scenario *s, const struct scenario_value *v)
 		for (k = 0; k < v[2].host_count; k++)
 			cluster_steady(s->cluster, v[2].hosts[k], v[0].hosts[i], v[1].word);
 	}
+	observers_await(s, &v[2], &v[0], false);
 }
 
 void scenario_run_changes(struct scenario *s, const struct scenario_value *v)
 {
 	struct cluster *c = s->cluster;
+	const struct observers observers = observers_choose(s, &v[2], &v[0]);
 
 	for (uint32_t o = 0; o < c->count; o++)
-		for (uint32_t w = 0; is_observer(s, &v[2], &v[0], o) && w < v[0].host_count; w++) {
+		for (uint32_t w = 0; w < v[0].host_count; w++) {
 			uint32_t changes;
 
+			if (!observers_has(&observers, o, v[0].hosts[w]))
+				continue;
 			CLUSTER_CHECK(c, c->nodes[o].node != NULL, "%s is not running", c->nodes[o].name);
 			changes = answers_find(&c->nodes[o], v[0].hosts[w], v[1].word).changes;
 			CLUSTER_CHECK(c, changes <= v[3].number, "%s of %s entered or left the answers of %s %u times",
@@ -263,6 +265,14 @@ static uint64_t bytes_so_far(const struct cluster *c, uint8_t link)
 	return sum / c->count;
 }
 
+static bool is_any_running(struct cluster *c)
+{
+	for (uint32_t i = 0; i < c->count; i++)
+		if (cluster_is_running(c, i))
+			return true;
+	return false;
+}
+
 void scenario_run_traffic(struct scenario *s, const struct scenario_value *v)
 {
 	struct cluster *c = s->cluster;
@@ -272,6 +282,7 @@ void scenario_run_traffic(struct scenario *s, const struct scenario_value *v)
 
 	CLUSTER_CHECK(c, !v[0].given || link != 0, "the host is behind no link: add a link statement");
 	CLUSTER_CHECK(c, v[2].us > 0, "the time is 0: use 10s, for example");
+	CLUSTER_CHECK(c, is_any_running(c), "the assertion has no observer: start a host first");
 	cluster_run(c, v[2].us);
 	bytes_per_s = (bytes_so_far(c, link) - before) * KITH_SECOND / (uint64_t)v[2].us;
 	if (c->opts.events)
@@ -283,8 +294,8 @@ void scenario_run_traffic(struct scenario *s, const struct scenario_value *v)
 /* --- user events ------------------------------------------------------------------------------- */
 
 struct delivered {
-	scn *s;
-	value *origins, *at;
+	struct observers observers;
+	value *origins;
 	const char *name;
 	uint64_t count, lost;
 	uint32_t host, origin; /* the last pair that was read, and its result */
@@ -296,12 +307,14 @@ static bool is_delivered(struct cluster *c, void *arg)
 	struct delivered *d = arg;
 
 	for (d->host = 0; d->host < c->count; d->host++) {
-		if (!is_observer(d->s, d->at, d->origins, d->host))
+		if (!observers_has(&d->observers, d->host, CLUSTER_ANY))
 			continue;
 		CLUSTER_CHECK(c, c->nodes[d->host].node != NULL, "%s is not running",
 			      c->nodes[d->host].name);
 		for (uint32_t i = 0; i < d->origins->host_count; i++) {
 			d->origin = d->origins->hosts[i];
+			if (!observers_has(&d->observers, d->host, d->origin))
+				continue;
 			d->seen = user_events_read(c, d->host, d->origin, d->name);
 			if (d->seen.count - d->seen.expired != d->count || d->seen.lost != d->lost)
 				return false;
@@ -312,14 +325,15 @@ static bool is_delivered(struct cluster *c, void *arg)
 
 void scenario_run_delivered(struct scenario *s, const struct scenario_value *v)
 {
-	struct delivered d = {.s = s, .origins = &v[0], .name = v[1].word, .at = &v[4],
-			      .count = v[2].given ? v[2].number : 1, .lost = v[3].number};
+	struct delivered d = {.observers = observers_choose(s, &v[4], &v[0]), .origins = &v[0],
+			      .name = v[1].word, .count = v[2].given ? v[2].number : 1, .lost = v[3].number};
 	struct cluster *c = s->cluster;
 
 	CLUSTER_CHECK(c, cluster_try_wait(c, v[5].us, is_delivered, &d),
 		      "not within %.3f s: %s has %u such events of %s, %u of them expired, and reports %u lost",
 		      (double)v[5].us / 1e6, c->nodes[d.host].name, d.seen.count, c->nodes[d.origin].name,
 		      d.seen.expired, d.seen.lost);
+	observers_require(&d.observers);
 }
 
 /* --- counters ---------------------------------------------------------------------------------- */
@@ -354,12 +368,13 @@ uint64_t scenario_stat_read(const struct kith_stats *st, uint32_t row)
 
 void scenario_run_stat(struct scenario *s, const struct scenario_value *v)
 {
+	const struct observers observers = observers_choose(s, &v[1], NULL);
 	struct kith_stats st;
 	uint64_t sum = 0;
 	uint32_t i;
 
 	for (i = 0; i < s->cluster->count; i++) {
-		if (!is_observer(s, &v[1], &v[4], i) || s->cluster->nodes[i].node == NULL)
+		if (!observers_has(&observers, i, CLUSTER_ANY) || s->cluster->nodes[i].node == NULL)
 			continue;
 		cluster_stats(s->cluster, i, &st);
 		sum += scenario_stat_read(&st, v[0].stat);
@@ -414,6 +429,7 @@ void scenario_settle(struct scenario *s)
 	uint32_t h;
 	int bit;
 
+	observers_settle(s);
 	for (h = 0; h < c->count; h++) {
 		const bool is[SCENARIO_REMAIN_COUNT] = {
 			[SCENARIO_REMAIN_DOWN] = c->nodes[h].node == NULL,

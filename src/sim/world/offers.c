@@ -86,6 +86,7 @@ void cluster_offer_again(struct cluster *c, uint32_t i)
 
 uint16_t cluster_offered(struct cluster *c, uint32_t observer, uint32_t who, const char *name)
 {
+	CLUSTER_CHECK(c, c->nodes[observer].node != NULL, "%s is not running", c->nodes[observer].name);
 	return answers_find(&c->nodes[observer], who, name).port;
 }
 
