@@ -175,7 +175,7 @@ static int make_node(struct kith_agent *a, struct opening *o, enum kith_profile 
 	struct kith_advertised own = {0};
 	int error;
 
-	if (!kith_advertise(&own, &inputs))
+	if (!kith_advertise_from_kernel(&own, &inputs))
 		return refused(o, "list the local addresses");
 	kith_config_init(c, profile);
 	kith_identity_configure(c, &o->id, o->epoch);

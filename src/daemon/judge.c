@@ -126,7 +126,7 @@ static bool choose_addresses(const struct trial *t, struct kith_log *log,
 	kith_reload_seeds(&list, &t->setup->id, t->conf);
 	in.seeds = seeds;
 	in.seed_count = kith_seeds_list_addrs(&list, seeds, KITH_SEEDS_MAX);
-	return kith_advertise(own, &in) && own->count > 0;
+	return kith_advertise_from_kernel(own, &in) && own->count > 0;
 }
 
 static int make_node(struct trial *t)

@@ -9,7 +9,7 @@
 #ifndef KITH_HOST_ADVERTISE_H
 #define KITH_HOST_ADVERTISE_H
 
-#include "host/sockets.h"
+#include "host/route.h"
 #include <kith/kith.h>
 
 /* The history that keeps the order of the address families steady. Starts as zeros. */
@@ -62,8 +62,12 @@ struct kith_advertise_inputs {
 };
 
 /* Updates *own, which holds the current addresses or none. They stay if no others can be used.
- * Returns false if descriptors or memory ran out. */
-KITH_MUST_USE bool kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in);
+ * The votes are counted in *routes, so each call needs a fresh list. */
+void kith_advertise(struct kith_advertised *own, const struct kith_advertise_inputs *in,
+		    struct kith_routes *routes);
+/* The same with this host's routes. Returns false if descriptors or memory ran out. */
+KITH_MUST_USE bool kith_advertise_from_kernel(struct kith_advertised *own,
+					      const struct kith_advertise_inputs *in);
 /* Returns whether a local service is registered at the address. */
 bool kith_advertise_has_service(const struct kith_advertise_inputs *in, const struct kith_addr *a);
 

@@ -87,7 +87,7 @@ int kith_rebind_first(struct kith_listens *l)
 {
 	struct kith_routes routes;
 
-	if (kith_rebind_has_slots(l) && kith_routes_read(&routes, NULL, 0)) {
+	if (kith_rebind_has_slots(l) && kith_routes_read(&routes)) {
 		kith_rebind(l, &routes);
 		kith_routes_free(&routes);
 	}
