@@ -12,3 +12,7 @@ tests_unit_host_test_host_tcp_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,
 unit_tests += %D%/host/test_host_forget
 tests_unit_host_test_host_forget_LDADD = libkith_host.la $(query_ldadd)
 tests_unit_host_test_host_forget_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_user_event_next
+
+unit_tests += %D%/host/test_host_advertise
+tests_unit_host_test_host_advertise_LDADD = $(host_ldadd)
+tests_unit_host_test_host_advertise_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_seeds,--wrap=kith_node_members
