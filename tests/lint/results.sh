@@ -44,6 +44,11 @@ done
 sum_up ''
 check "the skips of a nested test are passed on" grep -qx '1 passed, 0 failed, 3 skipped' "$tmp/summary"
 
+sh "$top_srcdir/tests/support/timed.sh" /dev/null --test-name tests/a.sh >"$tmp/step.log"
+awk -f "$top_srcdir/contrib/dist/times.awk" "$tmp/step.log" >"$tmp/times"
+check "a test's time is recorded" grep -qxE ' +[0-9]+[.][0-9]{2} s  tests/a.sh [(]step[)]' "$tmp/times"
+check "a failure of the driver is passed on" fails sh "$top_srcdir/tests/support/timed.sh" -c false
+
 check "none_exists accepts absent files" none_exists "$tmp/a" "$tmp/b"
 check "and fails if one of them exists" fails none_exists "$tmp/a" "$tmp/summary"
 check "sees_nobody fails without a daemon" fails sees_nobody a b

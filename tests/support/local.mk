@@ -54,4 +54,4 @@ CLEANFILES += %D%/crowd$(EXEEXT)
 tests_support_crowd_SOURCES = %D%/crowd.c %D%/crowd_silence.c %D%/crowd_silence.h
 tests_support_crowd_LDADD = libkith_daemon.la libkith_host.la libkith_files.la $(LDADD)
 
-EXTRA_DIST += %D%/example.sh %D%/tap.sh
+EXTRA_DIST += %D%/example.sh %D%/tap.sh %D%/timed.sh
