@@ -49,6 +49,18 @@ awk -f "$top_srcdir/contrib/dist/times.awk" "$tmp/step.log" >"$tmp/times"
 check "a test's time is recorded" grep -qxE ' +[0-9]+[.][0-9]{2} s  tests/a.sh [(]step[)]' "$tmp/times"
 check "a failure of the driver is passed on" fails sh "$top_srcdir/tests/support/timed.sh" -c false
 
+expects() { # LINE_OF_THE_LIST RESULT...
+	echo "$1" >"$tmp/list"
+	shift
+	printf '%s\n' 'PASS: a 1 - holds' "$@" | awk -f "$top_srcdir/contrib/dist/expected.awk" "$tmp/list" -
+}
+check "an expected failure passes" expects 'a | b | why' 'FAIL: a 2 - b' 'ERROR: a - exited with status 1'
+check "but not without a reason" fails expects 'a | b' 'FAIL: a 2 - b'
+check "nor beside another failure" fails expects 'a | b | why' 'FAIL: a 2 - b' 'FAIL: a 3 - c'
+check "nor if the script ends early" fails expects 'a | b | why' 'FAIL: a 2 - b' 'ERROR: a - missing test plan'
+check "an expected failure must occur" fails expects 'a | b | why' 'PASS: a 2 - b'
+check "an unexplained exit status fails" fails expects '' 'ERROR: a - exited with status 1'
+
 check "none_exists accepts absent files" none_exists "$tmp/a" "$tmp/b"
 check "and fails if one of them exists" fails none_exists "$tmp/a" "$tmp/summary"
 check "sees_nobody fails without a daemon" fails sees_nobody a b
