@@ -326,7 +326,8 @@ static bool is_delivered(struct cluster *c, void *arg)
 void scenario_run_delivered(struct scenario *s, const struct scenario_value *v)
 {
 	struct delivered d = {.observers = observers_choose(s, &v[4], &v[0]), .origins = &v[0],
-			      .name = v[1].word, .count = v[2].given ? v[2].number : 1, .lost = v[3].number};
+			      .name = v[1].word, .count = v[2].given ? v[2].number : 1,
+			      .lost = v[3].number};
 	struct cluster *c = s->cluster;
 
 	CLUSTER_CHECK(c, cluster_try_wait(c, v[5].us, is_delivered, &d),
