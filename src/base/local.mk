@@ -35,6 +35,7 @@ libkith_base_la_SOURCES = \
 	%D%/external.h \
 	%D%/glob.c \
 	%D%/glob.h \
+	%D%/grace.h \
 	%D%/heap.c \
 	%D%/heap.h \
 	%D%/histogram.c \

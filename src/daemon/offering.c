@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "daemon/net/own_names.h"
 #include "daemon/program.h"
+#include "base/grace.h"
 #include "base/mem.h"
 #include "host/clock.h"
 #include "query/state/history.h"
@@ -13,8 +14,6 @@
 #include <unistd.h>
 
 static const double retry_s = 5.; /* a disk that failed is tried again */
-/* A session that was not stored must register again, and `kith run` tries that every second. */
-static const kith_us grace_us = 2 * KITH_SECOND;
 
 static const char *own_name(const struct kith_node *node, struct kith_member *self)
 {
@@ -312,7 +311,7 @@ static int restore(struct kith_daemon *d, struct kith_report *why)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	/* After an older release, which may have stored no session, clients get the node's full default. */
 	if (d->offering.file.marked_epoch == d->offering.file.epoch)
-		kith_node_service_grace(d->host.node, kith_clock_now(), grace_us);
+		kith_node_service_grace(d->host.node, kith_clock_now(), KITH_INVENTORY_GRACE_US);
 	/* A new host needs no inventory, because its first record can carry this flag. */
 	if (result == KITH_FILE_ABSENT && !exists(d, KITH_STATE_KEPT))
 		kith_node_service_retract_all(d->host.node, kith_clock_now());

@@ -2,6 +2,7 @@
 /* A restarted member signs its inventory once its clients have had time to return. */
 #include "story/story.h"
 
+#include "base/grace.h"
 #include "sim/world/offers.h"
 #include "sim/world/process.h"
 
@@ -102,10 +103,9 @@ static struct cluster *restart_with_grace(uint64_t seed, uint32_t live, kith_us 
 	assert_int_equal(put(c, &late), 0);
 	assert_int_equal(put(c, &old), 0);
 	cluster_run(c, 10 * S);
-	cluster_restart(c, OWNER);
-	if (grace_us != DEFAULT_GRACE_US)
-		kith_node_service_grace(c->nodes[OWNER].node, cluster_clock(c, OWNER), grace_us);
-	cluster_join(c, OWNER, WITNESS);
+	if (grace_us != KITH_INVENTORY_GRACE_US) /* the simulator must use kithd's by itself */
+		c->opts.inventory_grace_us = grace_us == DEFAULT_GRACE_US ? 0 : grace_us;
+	restart(c, OWNER);
 	return c;
 }
 
@@ -125,6 +125,8 @@ static void a_client_may_return_until_the_grace_ends(void **state)
 {
 	(void)state;
 	for (uint32_t live = 0; live <= 1; live++) {
+		return_late(restart_with_grace(649, live, KITH_INVENTORY_GRACE_US), live,
+			    KITH_INVENTORY_GRACE_US);
 		return_late(restart_with_grace(650, live, 6 * S), live, 6 * S);
 		return_late(restart_with_grace(651, live, DEFAULT_GRACE_US), live,
 			    DEFAULT_GRACE_US);
@@ -156,7 +158,6 @@ static void a_second_restart_keeps_the_service_of_an_absent_client(void **state)
 	(void)state;
 	run_listing(c, WITNESS, 2, 4 * S);
 	restart(c, OWNER);
-	kith_node_service_grace(c->nodes[OWNER].node, cluster_clock(c, OWNER), 6 * S);
 	return_late(c, 0, 6 * S);
 }
 

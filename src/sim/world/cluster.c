@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/cluster.h"
 
+#include "base/grace.h"
 #include "core/node/share.h"
 #include "sim/world/authorities.h"
 #include "sim/world/claims.h"
@@ -109,6 +110,7 @@ void cluster_opts_init(struct cluster_opts *o, uint64_t seed)
 	o->planes = 1;
 	o->tick_late_us = KITH_MS;
 	o->persist_us = 2 * KITH_MS;
+	o->inventory_grace_us = KITH_INVENTORY_GRACE_US;
 	o->ask_us = KITH_MS;
 	o->trace = true;
 	o->check = true;
@@ -346,6 +348,8 @@ int cluster_start_with(struct cluster *c, uint32_t i, const struct kith_config *
 	rotation_restore(n);
 	net_listen(&c->net, i);
 	cluster_offer_again(c, i);
+	if (c->opts.inventory_grace_us != 0)
+		kith_node_service_grace(n->node, cluster_clock(c, i), c->opts.inventory_grace_us);
 	process_begin(n);
 	return 0;
 }
