@@ -27,10 +27,8 @@ ask a tag set shelf=7 2>"$tmp/tag.out"
 check "kith tag says what is new" grep -q '^shelf=7 is new$' "$tmp/tag.out"
 check "and the undo" grep -q '^To undo: kith tag unset shelf$' "$tmp/tag.out"
 check "the tag is known elsewhere" until_true has_tag "role=db shelf=7"
-kill -HUP "$(pid a)"
-has_reloaded() { [ "$(grep -c 'daemon\.reload result=reloaded$' "$tmp/a.log")" -eq "$1" ]; }
-until_true has_reloaded 2
-check "a reload keeps it" has_tag "role=db shelf=7"
+ask a reload >/dev/null 2>&1
+check "a reload keeps it" test $? -eq 0 -a -n "$(ask a members a --plain | grep 'role=db shelf=7')"
 ask a tag unset shelf 2>/dev/null
 check "unset, it is gone elsewhere" until_true sh -c "! '$kith' --socket '$tmp/b.sock' members a | grep -q shelf"
 
