@@ -85,7 +85,10 @@ static void bring_up(void)
 
 static void strike(int signal)
 {
-	CLAIM(kill(kithd, signal) == 0 && waitpid(kithd, NULL, WUNTRACED) == kithd);
+	int status;
+
+	CLAIM(kill(kithd, signal) == 0 && waitpid(kithd, &status, WUNTRACED) == kithd);
+	CLAIM(signal != SIGTERM || status == 0);
 	state = signal == SIGSTOP ? FROZEN : DOWN;
 }
 

@@ -7,6 +7,8 @@
 #	run ARGUMENT...       kith on that socket; then $rc, and files $tmp/out and $tmp/err
 #	exits N / says WORD / tells WORD / json EXPRESSION      claims about the last run
 
+. "${top_srcdir:?}/tests/support/faults.sh"
+
 tmp=$(mktemp -d) || exit 99
 sock=$tmp/kithd.sock
 kith=${KITH:-${top_builddir:?}/kith}
@@ -22,6 +24,7 @@ mkdir "$HOME"
 cleanup() {
 	[ -z "$fake_pid" ] || kill "$fake_pid" 2>/dev/null
 	rm -rf "$tmp"
+	fail_on_faults
 }
 trap cleanup EXIT
 trap 'exit 99' INT TERM HUP
@@ -31,7 +34,10 @@ await() {
 	await_end=$(($(date +%s) + $1))
 	shift
 	until "$@" >/dev/null 2>&1; do
-		[ "$(date +%s)" -lt "$await_end" ] || return 1
+		[ "$(date +%s)" -lt "$await_end" ] || {
+			report_fault "waited in vain for: $*"
+			return 1
+		}
 		sleep 0.1
 	done
 }
@@ -49,6 +55,7 @@ fake() {
 run() {
 	rc=0
 	"$kith" --socket "$sock" "$@" >"$tmp/out" 2>"$tmp/err" </dev/null || rc=$?
+	judge_exit "kith $*" $rc "$tmp/err"
 }
 
 exits() { [ "$rc" -eq "$1" ] || { echo "exit code $rc"; cat "$tmp/out" "$tmp/err"; false; }; }

@@ -8,8 +8,7 @@
 
 TMPDIR=$tmp
 export TMPDIR
-"$kithd" --dev >"$tmp/one.out" 2>"$tmp/one.log" &
-echo $! >"$tmp/one.pid"
+launch_as one "$kithd" --dev >"$tmp/one.out" 2>"$tmp/one.log"
 check "it greets" until_true grep -q '^dev-1 of cluster dev on 127\.0\.0\.1:' "$tmp/one.out"
 dir=$(sed -n 's/.*removes \(.*\)/\1/p' "$tmp/one.out")
 check "its directory is private" test "$(stat -c %a "$dir")" = 700
@@ -38,8 +37,7 @@ fi
 admit=$(sed -n 's/^  add a host *kith \(admit .*\) > dev-2.join/\1/p' "$tmp/one.out")
 # shellcheck disable=SC2086 # its words are the arguments
 "$kith" $admit >"$tmp/dev-2.join" 2>"$tmp/admit.err" || diag "$(cat "$tmp/admit.err")"
-"$kithd" --dev -o cluster.join-file="$tmp/dev-2.join" >"$tmp/two.out" 2>"$tmp/two.log" &
-echo $! >"$tmp/two.pid"
+launch_as two "$kithd" --dev -o cluster.join-file="$tmp/dev-2.join" >"$tmp/two.out" 2>"$tmp/two.log"
 until_true grep -q '^  status' "$tmp/two.out"
 both() { [ "$("$kith" --socket "$look" members --plain | grep -c '^alive')" -eq 2 ]; }
 check "a second one joins the first" until_true both
@@ -56,9 +54,8 @@ chmod -R a+rwX "$tmp/open" && chmod a+x "$tmp"
 # shellcheck disable=SC2086 # its words are the arguments
 greets_with() { # VARIABLE=VALUE...
 	: >"$tmp/three.out"
-	$as_user env -u HOME -u XDG_CONFIG_HOME -u XDG_STATE_HOME TMPDIR="$tmp/open" "$@" "$kithd" --dev \
-		>"$tmp/three.out" 2>&1 &
-	echo $! >"$tmp/three.pid"
+	launch_as three $as_user env -u HOME -u XDG_CONFIG_HOME -u XDG_STATE_HOME TMPDIR="$tmp/open" "$@" \
+		"$kithd" --dev >"$tmp/three.out" 2>&1
 	until_true grep -q '^dev-1 of' "$tmp/three.out" && stop three
 }
 if $as_user "$kithd" -V >/dev/null 2>&1; then

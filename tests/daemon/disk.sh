@@ -14,14 +14,9 @@ launch_full() {
 	shift
 	mkfifo "$tmp/$full_name.pipe"
 	cat "$tmp/$full_name.pipe" >>"$tmp/$full_name.log" &
-	(
-		# shellcheck disable=SC3045 # dash has it, too
-		ulimit -S -f 0
-		exec "$kithd" -c "$tmp/none.conf" --state "$tmp/$full_name" \
-			--socket "$tmp/$full_name.sock" -o network.listen=127.0.0.1:0 --log text "$@" \
-			>"$tmp/$full_name.pipe" 2>&1 </dev/null
-	) &
-	echo $! >"$tmp/$full_name.pid"
+	launch_as "$full_name" sh -c 'ulimit -S -f 0 && exec "$@"' - "$kithd" -c "$tmp/none.conf" \
+		--state "$tmp/$full_name" --socket "$tmp/$full_name.sock" -o network.listen=127.0.0.1:0 \
+		--log text "$@" >"$tmp/$full_name.pipe" 2>&1
 }
 
 # It has a problem, which status answers with 1; that it cannot be asked would be 3.

@@ -22,10 +22,9 @@ stop a
 # A file size limit acts as a full disk. It does not apply to the pipe that carries the log.
 mkfifo "$tmp/pipe"
 cat "$tmp/pipe" >"$tmp/a.log" &
-prlimit --fsize=0: "$kithd" -c "$tmp/none.conf" --state "$tmp/a" --socket "$tmp/a.sock" --log text \
-	-o network.listen=127.0.0.1:0 -o dns.listen=127.0.0.1:0 -o dns.prefer=nearest \
-	>"$tmp/pipe" 2>&1 </dev/null &
-echo $! >"$tmp/a.pid"
+launch_as a prlimit --fsize=0: "$kithd" -c "$tmp/none.conf" --state "$tmp/a" --socket "$tmp/a.sock" \
+	--log text -o network.listen=127.0.0.1:0 -o dns.listen=127.0.0.1:0 -o dns.prefer=nearest \
+	>"$tmp/pipe" 2>&1
 check "the new epoch cannot be written" until_true logged a 'file\.failed file=epoch'
 resolves() { ask a dns "$1.kith.internal" | grep 127.0.0.1; }
 for name in a.node b.node web.service db.service; do

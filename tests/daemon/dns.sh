@@ -158,9 +158,8 @@ claim_exit "an address that is taken is a mistake where it is configured" 71 "dn
 stop web-1
 bare() { # NAME: with the default address, which one process of a host can have
 	: >"$tmp/$1.log" # before the fork, or has_started may read the previous run
-	"$kithd" -c "$tmp/none.conf" --state "$tmp/$1" --socket "$tmp/$1.sock" -o network.listen=127.0.0.1:0 \
-		--log text >>"$tmp/$1.log" 2>&1 </dev/null &
-	echo $! >"$tmp/$1.pid"
+	launch_as "$1" "$kithd" -c "$tmp/none.conf" --state "$tmp/$1" --socket "$tmp/$1.sock" \
+		-o network.listen=127.0.0.1:0 --log text >>"$tmp/$1.log" 2>&1
 }
 bare web-1
 bare web-2

@@ -40,9 +40,8 @@ for days in 1 2; do
 done
 boot() {
 	: >"$tmp/b.log"
-	KITHD_NETWORK_LISTEN=127.0.0.1:0 KITHD_DNS_LISTEN='' KITHD_LOG_FORMAT=text \
-		"$kith" start --state "$tmp/b" --socket "$tmp/b.sock" "$@" >>"$tmp/b.log" 2>&1 &
-	echo $! >"$tmp/b.pid"
+	launch_as b env KITHD_NETWORK_LISTEN=127.0.0.1:0 KITHD_DNS_LISTEN='' KITHD_LOG_FORMAT=text \
+		"$kith" start --state "$tmp/b" --socket "$tmp/b.sock" "$@" >>"$tmp/b.log" 2>&1
 	until_true has_started b
 }
 boot "$tmp/1.join" --seed 'no seed'

@@ -30,10 +30,12 @@ dies() {
 		until_true sees a "$2" b && until_true sees c "$2" b || return 1
 	done
 }
-check "three times it is back" dies 3 alive
+dies 3 alive
+check "three times it is back" test $? -eq 0
 check "and is told so" test "$(grep -c 'member\.alive node=b' "$tmp/a.log")" -ge 3
 check "no more than that is held against it" sh -c "! grep -q 'member\.quarantined' '$tmp/a.log'"
-check "the fourth time it is quarantined" dies 1 quarantined
+dies 1 quarantined
+check "the fourth time it is quarantined" test $? -eq 0
 check "that is logged" until_true logged a 'member\.quarantined node=b'
 check "libkith-client reports it" until_true logged peers '^b quarantined: alive, 1 live'
 ask a members b --json >"$tmp/members.out"

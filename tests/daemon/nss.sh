@@ -123,14 +123,13 @@ check "a start without DNS removes the list" test ! -e "$KITH_DNS_SOCKET.domains
 stop a
 
 # kithd inherits a socket that holds the default port, unless another program holds it already.
-python3 -c 'import contextlib, os, socket, sys
+launch_as a python3 -c 'import contextlib, os, socket, sys
 taken = socket.socket(type=socket.SOCK_DGRAM)
 with contextlib.suppress(OSError):
     taken.bind(("127.0.0.1", 5486))
 taken.set_inheritable(True)
 os.execv(sys.argv[1], sys.argv[1:])' "${kithd:?}" -c "$tmp/none.conf" --state "$tmp/a" --socket "$tmp/a.sock" \
-	-o network.listen=127.0.0.1:0 --log text >"$tmp/a.log" 2>&1 &
-echo $! >"$tmp/a.pid"
+	-o network.listen=127.0.0.1:0 --log text >"$tmp/a.log" 2>&1
 notes_port() { ask a status | grep 'another program has its port'; }
 check "a taken port is noted" until_true notes_port
 check "and the module still finds names" until_true finds 127.0.0.1 hosts a.node.kith.internal
