@@ -73,7 +73,7 @@ check.interval = 200ms
 check.exec = . $tmp/script
 check.interval = 200ms
 [service.slow]
-check.exec = echo \$\$ >$tmp/slow; sleep 1000 & sleep 1000
+check.exec = sleep 1000 & echo \$\$ \$! >$tmp/slow; sleep 1000
 check.interval = 1h
 check.timeout = 300ms
 EOF
@@ -87,8 +87,8 @@ check "a port that takes connections" comes b passing tcp
 check "a command that ends well" comes b passing script
 check "whose output its host has" output script 'all is well'
 check "one that takes too long has failed" comes b critical slow 'the command did not finish within 0.300 s'
-group_is_gone() { ! kill -0 "-$1" 2>/dev/null; }
-check "and is ended, with all that it started" until_true group_is_gone "$(cat "$tmp/slow")"
+slow_is_gone() { read -r shell child <"$tmp/slow" && no_process "$shell" && no_process "$child"; }
+check "and is ended, with all that it started" until_true slow_is_gone
 script 'echo disk is filling; exit 1'
 check "code 1 is a warning, whose reason all see" comes b warning script 'disk is filling'
 script 'exit 2'
@@ -170,8 +170,7 @@ ask a register steady --check-ttl 1h >/dev/null 2>&1
 ask a check steady pass >/dev/null 2>&1
 comes b passing steady
 stop a
-helper_is_over() { ! kill -0 "$helper" 2>/dev/null; }
-[ -z "$helper" ] || check "kith-check ends with kithd" until_true helper_is_over
+[ -z "$helper" ] || check "kith-check ends with kithd" until_true no_process "$helper"
 start a -c "$tmp/a.conf" -o "cluster.seed=$(addr b)"
 until_true logged a ' node\.started ' # it lists its own services once its epoch is on disk
 check "kithd restarts, and what a service said still counts" is a passing steady

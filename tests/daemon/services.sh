@@ -138,7 +138,7 @@ run_in_a() {
 sleeper=$tmp/sleeper
 printf '#!/bin/sh\ntrap "exit 7" TERM\necho $$ >%s\nwhile :; do sleep 0.1; done\n' "$tmp/sleeper.pid" >"$sleeper"
 chmod +x "$sleeper"
-sleeper_is_gone() { ! kill -0 "$(cat "$tmp/sleeper.pid")" 2>/dev/null; }
+sleeper_is_gone() { has_ended sleeper; }
 
 run_in_a --service job:9000 --tag x -- "$sleeper"
 check "a program is offered while it runs" counts b 'service job>=1'
