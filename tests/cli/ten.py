@@ -17,6 +17,8 @@ import sys
 import tempfile
 import time
 
+from harness import Process, end_all
+
 COUNT = 10
 BOUND_S = 120  # a crash is agreed upon within some seconds; a loaded machine gets more
 
@@ -69,7 +71,7 @@ class Node:
 
     def start(self):
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(
+            self.process = Process(
                 [KITHD, "-c", os.path.join(self.dir, "kith.conf"), "--state", self.state,
                  "--socket", self.socket, "-o", f"network.listen=127.0.0.1:{self.port}",
                  "-o", f"rpc.listen=127.0.0.1:{self.rpc_port}"],
@@ -226,10 +228,7 @@ def run(tap, directory):
         tap.check(f"each of {views.asked} answers was one JSON document", not views.bad,
                   "\n".join(views.bad[:10]))
     finally:
-        for node in nodes:
-            if node.process is not None:
-                node.process.kill()
-                node.process.wait()
+        end_all()
         if tap.failed:
             for node in nodes:
                 with open(node.log, encoding="utf-8", errors="replace") as log:

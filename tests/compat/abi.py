@@ -14,6 +14,8 @@ import sys
 import textwrap
 from pathlib import Path
 
+from harness import check_none, finish
+
 RELEASES = Path(__file__).resolve().parent / "releases"
 CC = shlex.split(os.environ.get("CC") or "cc")
 NM = shlex.split(os.environ.get("NM") or "nm")
@@ -163,11 +165,9 @@ def main():
         return record(sys.argv[2], Path(sys.argv[3]).resolve())
     if len(sys.argv) > 1:
         return "usage: abi.py [record NAME PREFIX]"
-    outcomes = list(results())
-    print(f"1..{len(outcomes)}")
-    for number, (name, faults) in enumerate(outcomes, 1):
-        print(f"{'not ok' if faults else 'ok'} {number} - {name}", *faults or [], sep="\n# ")
-    return any(faults for _, faults in outcomes)
+    for name, faults in results():
+        check_none(name, faults)
+    finish()
 
 
 if __name__ == "__main__":

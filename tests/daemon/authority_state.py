@@ -13,6 +13,7 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from harness import skip
 from shifted import Clock, Host, check, found, run, until
 
 ROOT = ("-a", "prod.authority")
@@ -355,7 +356,7 @@ def inherited_ticket():
 def deferred_start():
     """kith admit --reissue locks the directory while it changes it in the middle of a restart."""
     if os.geteuid() != 0:
-        check("kithd waits for a command that holds its start back # SKIP only root sees its files", True)
+        skip("kithd waits for a command that holds its start back", "only root sees its files")
         return
     _, first = cluster()
     first.stop()

@@ -15,18 +15,14 @@ import subprocess
 import tempfile
 import threading
 import time
-import traceback
 
+from harness import Process, Skip, case, finish, skip_all
 from interop import BUILD, PATIENCE_S, Daemon, until
 
 PROGRAM = os.environ.setdefault("KITH_CHECK", f"{BUILD}/kith-check")
 OK = b"HTTP/1.1 200 OK\r\n"
 EMPTY = OK + b"Content-Length: 0\r\n\r\n"
 FAILED, SKIPPED = 0, 1  # the statuses of fetch/words.h
-
-
-class Skip(Exception):
-    pass
 
 
 def openssl(*words):
@@ -80,8 +76,7 @@ class Checker:
         self.socket, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
         self.socket.settimeout(PATIENCE_S)
         with theirs:
-            self.process = subprocess.Popen([*wrapper, PROGRAM], stdin=theirs,
-                                            env={**os.environ, **environment})
+            self.process = Process([*wrapper, PROGRAM], stdin=theirs, env={**os.environ, **environment})
         stack.enter_context(self.process)
         stack.callback(self.process.kill)
 
@@ -245,7 +240,7 @@ def a_timeout_counts_only_if_kith_check_kept_up(stack):
 def start_kithd(stack, name):
     os.mkdir(name)
     kithd = Daemon(os.path.abspath(name))
-    stack.callback(kithd.kill)
+    stack.callback(kithd.end)
     return kithd
 
 
@@ -306,25 +301,15 @@ CASES = [the_bundle_is_read_once_and_after_each_change, a_trusted_certificate_ne
 def main():
     versions = subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True)
     if not os.path.exists(PROGRAM) or re.search("^no (HTTP|DNS)", versions, re.M):
-        print("1..0 # SKIP by design: kith is built without libcurl, HTTP or DNS")
-        return
+        skip_all("by design: kith is built without libcurl, HTTP or DNS")
     if not shutil.which("openssl"):
-        print("1..0 # SKIP openssl is missing")
-        return
-    print(f"1..{len(CASES)}")
+        skip_all("openssl is missing")
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
         os.chdir(home)
-        for number, case in enumerate(CASES, 1):
-            result, note = "ok", ""
-            try:
-                with contextlib.ExitStack() as stack:
-                    case(stack)
-            except Skip as reason:
-                note = f" # SKIP {reason}"
-            except Exception:
-                traceback.print_exc()
-                result = "not ok"
-            print(f"{result} {number} - {case.__name__.replace('_', ' ')}{note}", flush=True)
+        for function in CASES:
+            with case(function), contextlib.ExitStack() as stack:
+                function(stack)
+    finish()
 
 
 if __name__ == "__main__":

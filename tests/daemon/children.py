@@ -18,6 +18,7 @@ from signal import SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM, SIGTSTP, 
 
 import http_lib
 import interop
+from harness import Skip
 from interop import BUILD, PATIENCE_S, until
 
 RUN = ["kith", "run", "--service", "web"]
@@ -89,9 +90,9 @@ class Daemon(interop.Daemon):
         pathlib.Path("probe").write_text(PROBE)
         os.chmod("probe", 0o755)
 
-    def kill(self):
+    def end(self):
         """The test is a subreaper, so it inherits everything that a case leaves."""
-        super().kill()
+        super().end()
         while left := children_of(os.getpid()):
             os.kill(left[0], SIGKILL)
             os.waitpid(left[0], 0)
@@ -181,7 +182,7 @@ def so_does_a_udp_server(d):
 def a_process_that_survives_sigkill_is_reported(d):
     without_kill, as_nobody = "setpriv --bounding-set=-kill --inh-caps=-kill", "setpriv --reuid=65534"
     if subprocess.run(f"{without_kill} {as_nobody} true", shell=True, capture_output=True).returncode:
-        return " # SKIP needs root and setpriv"
+        raise Skip("needs root and setpriv")
     script = f"{as_nobody} sleep 99 & echo $! >a.pid; while kill -0 $!; do sleep 0.01; done; exit 3"
     assert start(*without_kill.split(), *RUN, "--kill-after=10ms", "sh", "-c", script).wait(PATIENCE_S) == 3
     assert lives("a") and f"process {pid_of('a')} still runs after SIGKILL; it belongs to" in text("err")
@@ -232,7 +233,7 @@ def the_program_gets_what_systemd_gave_to_kith(d):
 def start_runs_kithd_as_long_as_the_program(d):
     user = ["unshare", "--map-user=1000", "env", "-u", "KITH_SOCKET"]
     if subprocess.run([*user, "true"], capture_output=True).returncode != 0:
-        return " # SKIP no user namespace can be made"
+        raise Skip("no user namespace can be made")
     seed = json.loads(d.kith("--json", "members"))["members"][0]["addrs"][0]
     pathlib.Path("ticket").touch(0o600)
     pathlib.Path("ticket").write_text(d.kith("-q", "ticket", "-a", "test.authority"))
@@ -344,7 +345,7 @@ def the_terminal_serves_a_pager_and_a_background_job(d):
 def kith_can_be_the_first_process(d):
     container = ["unshare", "-rpf", "--mount-proc"]
     if subprocess.run([*container, "true"], capture_output=True).returncode != 0:
-        return " # SKIP no pid namespace can be made"
+        raise Skip("no pid namespace can be made")
     no_zombie = "p=$(sh -c 'true & echo $!'); while kill -0 $p; do sleep 0.01; done"
     for name, words in (("a", [*RUN, "sh", "-c", f"{no_zombie}; ./probe a; :"]),
                         ("b", [*FOLLOW, "./probe b &"])):

@@ -14,6 +14,7 @@ import re
 import subprocess
 from pathlib import Path
 
+from harness import skip
 from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
 
 SOURCE = Path(__file__).resolve().parents[2]
@@ -187,7 +188,7 @@ class Fleet:
 def agreement():
     sanitizer = ["-fsanitize=" + os.environ["SANITIZER"]] if os.environ.get("SANITIZER") else []
     if not (BUILD / ".libs/libkith.so").exists():
-        check("the paths agree # SKIP by design: this build has no shared library", True)
+        skip("the paths agree", "by design: this build has no shared library")
         return
     subprocess.run([*os.environ.get("CC", "cc").split(), *sanitizer, "-I", SOURCE / "include",
                     SOURCE / "tests/api/embedded.c", BUILD / ".libs/libkith.so",

@@ -124,7 +124,7 @@ def failures_before_warning_survive_a_restart(w):
         until(lambda: state() == [(2, "warning")])
         until(lambda: w.kithd.json("/v1/health/service/slow?passing") == [])  # its record is signed later
         assert w.notes() == []
-        w.kithd.restart()
+        w.kithd.kill_and_restart()
     w.kith("register", "slow", "--check-tcp=1", "--check-warn-after=3")
     assert state()[0][0] == 3
     w.kith("deregister", "slow")

@@ -15,18 +15,14 @@ import subprocess
 import sys
 import tempfile
 import threading
-import traceback
 import urllib.parse
 
 import definition_files
+from harness import Skip, finish, run_cases, skip_all
 from interop import BUILD, PATIENCE_S, REGISTER, Daemon, until
 
 HERE = pathlib.Path(__file__).parent
 NAME = "app.test"  # the only name in the servers' certificate
-
-
-class Skip(Exception):
-    pass
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -67,7 +63,7 @@ class World:
         # Loading a whole directory can take so long that kith-check skips a check as late.
         os.environ.pop("SSL_CERT_DIR", None)
         self.kithd = Daemon(home)
-        stack.callback(self.kithd.kill)
+        stack.callback(self.kithd.end)
         self.kith = self.kithd.kith
 
     def serve(self, tls):
@@ -224,7 +220,7 @@ def the_limits_survive_a_restart(w):
     checks = [{**big, "Interval": "1h"}] * 3 + [{"TTL": "720h"}] * 13
     w.put(REGISTER, {"Name": "big", "ID": "i" * 127, "Checks": checks, "Meta": {"m": "m" * 8000}})
     before = w.checks("i" * 127)
-    w.kithd.restart()
+    w.kithd.kill_and_restart()
     keys = ("id", "target", "headers", "body", "interval_ms")
     after = w.checks("i" * 127)
     assert len(after) == len(before), after
@@ -268,7 +264,7 @@ def unsupported_fields_are_reported(w):
     w.put(REGISTER, loud)
     fields = "Connect, Prot, Timeuot"
     until(lambda: f'service.ignored id=mesh fields="{fields}"' in w.kithd.log())
-    w.kithd.restart()
+    w.kithd.kill_and_restart()
     assert w.notes() == [f"unsupported fields of mesh are ignored: {fields}"]
     assert fields in subprocess.run([f"{BUILD}/kith", "-s", w.home / "kithd.sock", "status"],
                                     capture_output=True, text=True).stdout
@@ -301,7 +297,7 @@ def files_are_registered_in_each_style(w):
     said = w.kith("register", "--file", "consul.d")
     for text in "b2: registered", "ignored: Connect", "no check: data_dir", "skipped consul.d/consul.hcl":
         assert text in said, said
-    w.kithd.restart()
+    w.kithd.kill_and_restart()
     services = w.kithd.json("/v1/agent/services")
     assert list(services) == ["a", "b", "b2", "c", "d", "e"], services
     assert (services["c"]["Meta"], services["d"]["Weights"]["Passing"]) == ({"k": "v"}, 3)
@@ -446,10 +442,10 @@ def several_blocks_of_one_map_are_refused(w):
 def only_a_writer_reads_a_body(w):
     w.kith("register", "x", f"--check-http=http://{w.plain}/", "--check-body=b", "--check-header=A: b")
     w.kithd.options = [option for option in Daemon.options if "local-changes" not in option]
-    w.kithd.restart()
+    w.kithd.kill_and_restart()
     seen = w.checks("x")[0]
     del w.kithd.options
-    w.kithd.restart()
+    w.kithd.kill_and_restart()
     assert "body" not in seen, seen
     assert (seen["headers"], seen["target"]) == (["A: b"], f"http://{w.plain}/"), seen
     assert w.checks("x")[0]["body"] == "b"
@@ -466,7 +462,7 @@ def a_large_import_replays_as_done(w):
         return json.loads(w.kithd.ask("/kith/v1/import", "Idempotency-Key: two", method="POST", body=body))
 
     assert w.kith(*words).count("registered") == len(post()["imported"]) == 400
-    w.kithd.restart()
+    w.kithd.kill_and_restart()
     assert "the files were registered" in w.kith(*words)
     for again in post(), json.loads(w.kith(*words, "--json")):
         assert again["ok"] and again["abridged"], again
@@ -492,24 +488,12 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
 
 def main():
     if re.search("^no (HTTP|DNS)", subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True), re.M):
-        print("1..0 # SKIP by design: this kithd is built without HTTP or DNS")
-        return
+        skip_all("by design: this kithd is built without HTTP or DNS")
     if not shutil.which("openssl"):
-        print("1..0 # SKIP openssl is missing")
-        return
-    print(f"1..{len(CASES)}")
+        skip_all("openssl is missing")
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home, contextlib.ExitStack() as stack:
-        world = World(home, stack)
-        for number, case in enumerate(CASES, 1):
-            result, note = "ok", ""
-            try:
-                case(world)
-            except Skip as reason:
-                note = f" # SKIP {reason}"
-            except Exception:
-                traceback.print_exc()
-                result = "not ok"
-            print(f"{result} {number} - {case.__name__.replace('_', ' ')}{note}", flush=True)
+        run_cases(CASES, World(home, stack))
+    finish()
 
 
 if __name__ == "__main__":

@@ -14,13 +14,13 @@ import struct
 import subprocess
 import sys
 import tempfile
-import traceback
 
 from forward_lib import (AA, AAAA, AD, AXFR, BROKEN, CD, CLOSED, CONTAINER, COOKIE, CUT_OFF, DATED, DO,
                          Dated, Denier, FORMERR, GUARDED, Host, KITHD, LOSSY, Lossy, NEIGHBOUR, NOTIMP,
                          NXDOMAIN, OFFLINE, PTR, PUBLIC, QR, RA, RD, REASON, REFUSED, RELAY, SERVFAIL,
                          SILENT, STRANGER, TC, TERSE, UNSHARE, UPSTREAM, Upstream, WEB, answer_to,
                          flags_of, framed, opt, query, rcode, receive, skip_reason, with_flags)
+from harness import Skip, finish, run_cases, skip_all
 from interop import BUILD, PATIENCE_S, until
 
 LOOKUP_C = """#include <netdb.h>
@@ -33,10 +33,6 @@ int main(int argc, char **argv) {
     return puts(text) < 0;
 }
 """
-
-
-class Missing(Exception):
-    pass
 
 
 def udp(source=CONTAINER):
@@ -383,7 +379,7 @@ def a_server_without_its_uplink_is_reported_beside_a_working_one(h):
 
 def a_server_may_have_an_ipv6_address(h):
     if not os.path.exists("/proc/net/if_inet6"):
-        raise Missing("IPv6")
+        raise Skip("IPv6 is missing")
     Upstream("::1")
     h.configure("::1")
     for send in ask, ask_tcp:
@@ -393,7 +389,7 @@ def a_server_may_have_an_ipv6_address(h):
 @contextlib.contextmanager
 def dnsmasq(*options):
     if not shutil.which("dnsmasq"):
-        raise Missing("dnsmasq")
+        raise Skip("dnsmasq is missing")
     with subprocess.Popen(["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
                            "--bind-interfaces", f"--listen-address={RELAY}", *options],
                           stderr=subprocess.PIPE) as process:
@@ -436,13 +432,13 @@ def resolves_with_a_search_list(h, *program):
 
 def glibc_resolves_both_kinds_of_name(h):
     if not shutil.which("getent"):
-        raise Missing("getent")
+        raise Skip("getent is missing")
     resolves_with_a_search_list(h, "getent", "-s", "dns", "hosts")
 
 
 def musl_resolves_both_kinds_of_name(h):
     if not shutil.which("musl-gcc"):
-        raise Missing("musl-gcc")
+        raise Skip("musl-gcc is missing")
     subprocess.run(["musl-gcc", "-static", "-xc", "-", "-o", h.home / "lookup"], input=LOOKUP_C.encode(),
                    check=True)
     resolves_with_a_search_list(h, h.home / "lookup")
@@ -533,19 +529,9 @@ def run(cases):
         subprocess.run(["ip", "-batch", "-"], check=True, text=True, input="link set lo up\n" + "".join(
             f"address add {address} dev lo\n" for address in (CONTAINER, NEIGHBOUR, STRANGER)))
         host = Host(home)
-        try:
-            for number, case in enumerate(cases, 1):
-                try:
-                    case(host)
-                    print(f"ok {number} - {case.__name__}")
-                except Missing as tool:
-                    print(f"ok {number} - {case.__name__} # SKIP {tool} is missing")
-                except AssertionError:
-                    traceback.print_exc()
-                    print(f"not ok {number} - {case.__name__}")
-        finally:
-            host.kill()
-    print(f"1..{len(cases)}")
+        run_cases(cases, host)
+        host.end()
+    finish()
 
 
 def main():
@@ -566,7 +552,7 @@ def main():
              a_local_network_reads_no_secret_and_changes_nothing, unsafe_settings_are_refused,
              a_stop_answers_pending_queries, an_unready_host_forwards_outside_names])
     elif reason := skip_reason():
-        print(f"1..0 # SKIP {reason}")
+        skip_all(f"{reason}")
     else:
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, __file__, "--inside"])
 

@@ -25,6 +25,7 @@ import time
 
 from forward_lib import (NXDOMAIN, QR, RA, REFUSED, SERVFAIL, UNSHARE, Host, Upstream, answer_to,
                          skip_reason, with_flags)
+from harness import check, finish, skip_all
 
 DOMAINS = 40
 NOTIMP = 4
@@ -136,7 +137,7 @@ def look_up_both_ways(home, direct_conf, forward, schedule):
                    start_client(home / "kithd", "nameserver 127.0.0.1\n", schedule)]
         return [json.loads(client.communicate(timeout=60)[0]) for client in clients]
     finally:
-        host.kill()
+        host.end()
 
 
 def summarise(title, results, late_s):
@@ -211,17 +212,16 @@ def main():
             else:
                 compare_servers(int(sys.argv[2]), pathlib.Path(home))
     elif platform.libc_ver()[0] != "glibc":
-        print("1..0 # SKIP by design: the C library is not glibc")
+        skip_all("by design: the C library is not glibc")
     elif reason := skip_reason():
-        print(f"1..0 # SKIP {reason}")
+        skip_all(f"{reason}")
     else:
         cases = sys.argv[1:] or [*map(str, range(len(SERVER_FAULTS))), *PATHS, "1-cut-off-timeout-2"]
         runs = [subprocess.Popen([*UNSHARE, sys.executable, __file__, "--inside", case]) for case in cases]
         codes = [run.wait() for run in runs]
-        for number, (case, code) in enumerate(zip(cases, codes), 1):
-            print(f"{'not ok' if code else 'ok'} {number} - case {case}: kithd does as well as glibc")
-        print(f"1..{len(cases)}")
-        sys.exit(any(codes))
+        for case, code in zip(cases, codes):
+            check(f"case {case}: kithd does as well as glibc", code == 0)
+        finish()
 
 
 if __name__ == "__main__":

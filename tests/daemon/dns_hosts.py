@@ -12,8 +12,8 @@ import socket
 import subprocess
 import sys
 import tempfile
-import traceback
 
+from harness import Process, end_all, finish, run_cases, skip_all
 from interop import BUILD, Daemon, until
 
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount"]
@@ -31,7 +31,7 @@ class World:
         self.kithd.kith("renew", "a", "--service", "*", "--external", "--authority", "test.authority")
         self.port = re.search(r"dns\.listen addr=127.0.0.1:(\d+)", self.kithd.log())[1]
         with open(self.log, "w") as log:
-            self.dnsmasq = subprocess.Popen(
+            self.dnsmasq = Process(
                 ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
                  "--log-queries", "--log-facility=-", "--local=/test/", f"--addn-hosts={self.hosts}",
                  f"--server=/silent/127.0.0.1#{SILENT_PORT}",
@@ -188,20 +188,9 @@ def a_silent_name_server_blocks_nothing(w):
 
 def run(cases):
     with tempfile.TemporaryDirectory() as home:
-        w = World(home)
-        try:
-            for number, case in enumerate(cases, 1):
-                try:
-                    case(w)
-                    print(f"ok {number} - {case.__name__}")
-                except AssertionError:
-                    traceback.print_exc()
-                    print(f"not ok {number} - {case.__name__}")
-        finally:
-            w.dnsmasq.kill()
-            w.dnsmasq.wait()
-            w.kithd.kill()
-    print(f"1..{len(cases)}")
+        run_cases(cases, World(home))
+        end_all()
+    finish()
 
 
 def main():
@@ -213,11 +202,11 @@ def main():
              only_instances_in_the_answer_are_called_named, a_full_answer_over_tcp_is_not_truncated,
              a_silent_name_server_blocks_nothing])
     elif re.search(b"no (DNS|HTTP)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
-        print("1..0 # SKIP by design: kithd is built without DNS or HTTP")
+        skip_all("by design: kithd is built without DNS or HTTP")
     elif not all(map(shutil.which, ["dnsmasq", "dig", "ip", "unshare"])):
-        print("1..0 # SKIP one of dnsmasq, dig, ip and unshare is missing")
+        skip_all("one of dnsmasq, dig, ip and unshare is missing")
     elif subprocess.call([*UNSHARE, "true"]):
-        print("1..0 # SKIP no network namespace can be made")
+        skip_all("no network namespace can be made")
     else:
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, __file__, "--inside"])
 

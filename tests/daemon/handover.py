@@ -15,16 +15,11 @@ import tempfile
 from pathlib import Path
 
 import lookups
+from harness import check, finish, judge_exit, skip, skip_all
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
 SHIFTED_CLOCK = Path(__file__).resolve().with_name("shifted_clock.c")
 RESTARTS = 5
-results = []
-
-
-def check(name, is_good):
-    results.append(is_good)
-    print(f"{'ok' if is_good else 'not ok'} {len(results)} - {name}", flush=True)
 
 
 def kith(*words):
@@ -80,7 +75,9 @@ class Manager:
     def stop(self, number=signal.SIGTERM):
         os.kill(self.pid, number)
         pid, self.pid = self.pid, None
-        return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+        status = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+        judge_exit("kithd", status, Path("log"))
+        return status
 
     def addresses(self):
         return [s.getsockname() for _, s in self.held if s.family == socket.AF_INET]
@@ -137,7 +134,7 @@ def scenes(m):
         check("so does another user's that refuses connections", restart_keeps_it())
         os.chown("kithd-app.sock", 0, -1)
     else:
-        check("so does another user's that refuses connections # SKIP needs root", True)
+        skip("so does another user's that refuses connections", "needs root")
     check("an abandoned one of kithd's user is removed", not restart_keeps_it())
 
     m.stop(signal.SIGKILL)
@@ -149,8 +146,7 @@ def scenes(m):
     Path("clock").write_bytes(struct.pack("q", 1000 * 86400))
     subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", "clock.so", SHIFTED_CLOCK, "-ldl"],
                    check=True)
-    m.start(dns, LD_PRELOAD="./clock.so", SHIFT_FILE="clock",
-            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    m.start(dns, LD_PRELOAD="./clock.so", SHIFT_FILE="clock")
     status_code = subprocess.call([*status, "5s"])
     m.stop()  # which flushes the log
     check("a kithd that waits with an expired certificate leaves no client waiting",
@@ -180,8 +176,7 @@ def scenes(m):
 def main():
     versions = subprocess.check_output([BUILD / "kithd", "-V"], text=True)
     if "ldns" not in versions or "libmicrohttpd" not in versions:
-        print("1..0 # SKIP by design: kithd was built without DNS or HTTP")
-        return 0
+        skip_all("by design: kithd was built without DNS or HTTP")
     # Queries wait only half a second for the start, and a busy disk may take longer to store the epoch.
     memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
     with tempfile.TemporaryDirectory(prefix="kith-test.") as tmp, \
@@ -194,9 +189,8 @@ def main():
             if manager.pid is not None:
                 manager.stop(signal.SIGKILL)
                 print(Path("log").read_text(), file=sys.stderr)
-    print(f"1..{len(results)}")
-    return 0 if all(results) else 1
+    finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

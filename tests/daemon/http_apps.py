@@ -9,6 +9,7 @@ import re
 import resource
 
 import http_lib
+from harness import skip_all
 from interop import until
 
 APPS, READERS = [group for group in grp.getgrall() if group.gr_gid != 0][:2]
@@ -94,12 +95,12 @@ def a_body_shapes_only_its_own_answer(d):
 
 def the_socket_goes_with_its_settings(d):
     d.options = http_lib.Daemon.options
-    d.restart()
+    d.kill_and_restart()
     assert not (d.home / "http-app.sock").exists()
 
 
 if os.geteuid() != 0:
-    print("1..0 # SKIP it needs root")
+    skip_all("it needs root")
 else:
     http_lib.main(Daemon, [each_route_needs_its_right, a_service_belongs_to_its_user,
                            keys_and_rates_are_separate, one_user_locks_out_nobody,

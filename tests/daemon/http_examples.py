@@ -12,6 +12,7 @@ import sys
 import time
 
 import http_lib
+from harness import Skip
 from http_watch import Daemon
 from interop import PATIENCE_S, until
 
@@ -32,7 +33,7 @@ def run(d, *command, pause_s=0):
         program.send_signal(signal.SIGSTOP)
         time.sleep(pause_s)
         program.send_signal(signal.SIGCONT)
-        d.restart()
+        d.kill_and_restart()
         d.kith("register", "db:2", "--id", "two")
         shows("127.0.0.1:1 127.0.0.1:2")
         d.kith("deregister", "one")
@@ -46,12 +47,13 @@ def run(d, *command, pause_s=0):
 
 
 def skip_without(least, program, option):
-    """Returns the skip if the program is missing or older than that version, and otherwise None."""
-    needed = f" # SKIP it needs {program} {least[0]}.{least[1]}"
+    """Skips the case if the program is missing or older than that version."""
+    needed = f"it needs {program} {least[0]}.{least[1]}"
     if not shutil.which(program):
-        return needed
+        raise Skip(needed)
     version = re.search(r"(\d+)\.(\d+)", subprocess.check_output([program, option], text=True))
-    return f"{needed}: this is {version[0]}" if tuple(map(int, version.groups())) < least else None
+    if tuple(map(int, version.groups())) < least:
+        raise Skip(f"{needed}: this is {version[0]}")
 
 
 def python(d):
@@ -59,14 +61,12 @@ def python(d):
 
 
 def node(d):
-    if skip := skip_without((16, 7), "node", "--version"):
-        return skip
+    skip_without((16, 7), "node", "--version")
     run(d, "node", EXAMPLES / "follow.js")
 
 
 def go(d):
-    if skip := skip_without((1, 16), "go", "version"):
-        return skip
+    skip_without((1, 16), "go", "version")
     subprocess.run(["go", "build", "-o", d.home / "follow", EXAMPLES / "follow.go"], check=True,
                    timeout=300, env={"PATH": os.environ["PATH"], "HOME": d.home})
     run(d, d.home / "follow")

@@ -10,9 +10,9 @@ import socket
 import subprocess
 import sys
 import tempfile
-import traceback
 
 import interop
+from harness import case, finish, skip_all
 
 TYPES = {"object": dict, "array": list, "string": str, "integer": int, "boolean": bool}
 
@@ -106,18 +106,14 @@ class Daemon(interop.Daemon):
 def main(kind, cases):
     versions = subprocess.check_output([f"{interop.BUILD}/kithd", "-VV"], text=True)
     if re.search("^no (HTTP|DNS)", versions, re.M):
-        print("1..0 # SKIP by design: this kithd is built without HTTP or DNS")
-        return
-    cases = [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv[1:]]
-    print(f"1..{len(cases)}")
-    for number, case in enumerate(cases, 1):
-        with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
+        skip_all("by design: this kithd is built without HTTP or DNS")
+    for function in cases:
+        if sys.argv[1:] and function.__name__ not in sys.argv[1:]:
+            continue
+        with case(function), tempfile.TemporaryDirectory(prefix="kith-test.") as home:
             daemon = kind(home)
             try:
-                result, note = "ok", case(daemon) or ""
-            except Exception:
-                traceback.print_exc()
-                result, note = "not ok", ""
+                function(daemon)
             finally:
-                daemon.kill()
-        print(f"{result} {number} - {case.__name__.replace('_', ' ')}{note}", flush=True)
+                daemon.end()
+    finish()

@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 import http_lib
+from harness import Skip, skip_all
 from interop import BUILD, until
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -29,9 +30,9 @@ class Daemon(http_lib.Daemon):
         self.stack = contextlib.ExitStack()
         self.environment = {"PATH": os.environ["PATH"], "HOME": home, "TMPDIR": home}
 
-    def kill(self):
+    def end(self):
         self.stack.close()
-        super().kill()
+        super().end()
 
     def spawn(self, *command, **how):
         process = self.stack.enter_context(subprocess.Popen(command, env=self.environment, **how))
@@ -97,7 +98,7 @@ def works(*command):
 def four_clients_follow_2000_instances(d):
     pythons = [p for p in (sys.executable, "/usr/bin/python3") if works(p, "-c", "import requests")]
     if not pythons or not works("go", "version"):
-        return " # SKIP it needs Go and requests (Debian: golang-go, python3-requests)"
+        raise Skip("it needs Go and requests (Debian: golang-go, python3-requests)")
     for name in "bcde":
         d.spawn(*d.admit(name, "".join(f"[service.web{i}]\nport = 80\n" for i in range(500))))
     subprocess.run(["go", "build", "-o", d.home / "read", HERE / "sse/read.go"], check=True, timeout=300,
@@ -150,7 +151,7 @@ def event_source_waits_for_a_kithd_that_is_down_or_not_ready(d):
 
 
 if not works(*EVENT_SOURCE, "-e", "EventSource") or not works("nginx", "-v"):
-    print("1..0 # SKIP it needs Node.js 20.18 and nginx")
+    skip_all("it needs Node.js 20.18 and nginx")
 else:
     http_lib.main(Daemon, [four_clients_follow_2000_instances,
                            event_source_waits_for_a_kithd_that_is_down_or_not_ready])

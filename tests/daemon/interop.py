@@ -15,22 +15,14 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
-import traceback
 import urllib.parse
 
+from harness import PATIENCE_S, Process, Skip, finish, run_cases, skip_all, until
+
 BUILD = os.path.abspath(os.environ["top_builddir"])
-PATIENCE_S = 20
 REGISTER = "/v1/agent/service/register"
 PING = b"GET /kith/v1/version HTTP/1.1\r\nHost: localhost\r\n\r\n"
 QUERY = b"\0\x22\0\0\0\0\0\1\0\0\0\0\0\0\2ns\4kith\x08internal\0\0\1\0\1"
-
-
-def until(condition):
-    deadline = time.monotonic() + PATIENCE_S
-    while not condition():
-        assert time.monotonic() < deadline, "the state was not reached"
-        time.sleep(0.01)
 
 
 def unique(pairs):
@@ -53,7 +45,7 @@ class Daemon:
 
     def launch(self, **environment):
         with open(self.home / "log", "w") as log:
-            self.process = subprocess.Popen(
+            self.process = Process(
                 [f"{BUILD}/kithd", "-c", self.conf, "--state", self.home / "state", "--log", "text",
                  "--socket", self.home / "kithd.sock", *(f"-o{option}" for option in self.options)],
                 stdout=log, stderr=log, env={**os.environ, **environment})
@@ -63,13 +55,20 @@ class Daemon:
         self.launch(**environment)
         self.kith("wait", "members>=1")
 
+    def end(self):
+        self.process.end()
+
     def kill(self):
         self.process.kill()
         self.process.wait()
 
     def restart(self, **environment):
-        self.kill()
+        self.process.end()
         self.start(**environment)
+
+    def kill_and_restart(self):
+        self.kill()
+        self.start()
 
     def log(self):
         return (self.home / "log").read_text()
@@ -291,14 +290,14 @@ def only_persistent_tags_survive_a_crash(d):
     d.tags(set={"transient": "1"})
     assert "unset --persist role" in d.kith("tag", "set", "--persist", "role=db", "old=1")
     assert d.json("/kith/v1/tags", {"unset": ["old"], "persist": True}, "POST")["kept"]
-    d.restart()
+    d.kill_and_restart()
     assert d.tags() == {"role": "db"}
     d.conf.write_text("[node]\ntag = role=web\ntag = rack=7\n")
     d.kith("reload")
     assert d.tags() == {"role": "db", "rack": "7"}
     d.tags(set={"long": "x" * 450}, persist=True)
     d.conf.write_text("[node]\ntag = rack=" + "7" * 100)
-    d.restart()
+    d.kill_and_restart()
     assert list(d.tags()) == ["rack"] and "exceed 512 bytes" in d.log()
 
 
@@ -310,9 +309,9 @@ def idle_timers_ignore_wall_clock_steps(d):
 
     library = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
     if os.environ.get("SANITIZER") or "musl" in os.environ.get("CC", ""):
-        return " # SKIP by design: libfaketime needs a build for glibc without sanitizers"
+        raise Skip("by design: libfaketime needs a build for glibc without sanitizers")
     if not library:
-        return " # SKIP libfaketime is missing"
+        raise Skip("libfaketime is missing")
     step("+20m")
     d.restart(LD_PRELOAD=library[0], FAKETIME_TIMESTAMP_FILE=str(d.home / "clock"), FAKETIME_NO_CACHE="1",
               FAKETIME_DONT_FAKE_MONOTONIC="1")
@@ -348,21 +347,12 @@ CASES = [
 
 def main():
     if re.search("^no (HTTP|DNS)", subprocess.check_output([f"{BUILD}/kithd", "-VV"], text=True), re.M):
-        print("1..0 # SKIP by design: this kithd is built without HTTP or DNS")
-        return
-    print(f"1..{len(CASES)}")
+        skip_all("by design: this kithd is built without HTTP or DNS")
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
         daemon = Daemon(home)
-        try:
-            for number, case in enumerate(CASES, 1):
-                try:
-                    result, note = "ok", case(daemon) or ""
-                except Exception:
-                    traceback.print_exc()
-                    result, note = "not ok", ""
-                print(f"{result} {number} - {case.__name__.replace('_', ' ')}{note}", flush=True)
-        finally:
-            daemon.kill()
+        run_cases(CASES, daemon)
+        daemon.end()
+    finish()
 
 
 if __name__ == "__main__":

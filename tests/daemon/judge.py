@@ -11,6 +11,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from harness import Process, check_none, finish
+
 BUILD = Path(os.environ["top_builddir"]).resolve()
 TABLE = Path(os.environ["top_srcdir"], "src/daemon/config/options.h").read_text()
 KITHD = [os.environ.get("KITHD", BUILD / "kithd"), "-c", "kith.conf", "--state", "state"]
@@ -35,12 +37,6 @@ VALUES = {
     "DURATION": ["0s", "100ms", "10s", "1m"],
     "COUNT": ["2", "512", "65536"],
 }
-results = []
-
-
-def check(name, faults):
-    results.append(not faults)
-    print(f"{'not ok' if faults else 'ok'} {len(results)} - {name}", *faults, sep="\n# ", flush=True)
 
 
 def run(*words):
@@ -57,7 +53,7 @@ def configure(settings):
         for name, values in (BASE | settings).items() for value in values.split(" ")))
 
 
-class Daemon(subprocess.Popen):
+class Daemon(Process):
     def __init__(self, settings):
         configure(settings)
         variables = dict(os.environ, NOTIFY_SOCKET=os.path.abspath("notify"))
@@ -73,8 +69,7 @@ class Daemon(subprocess.Popen):
         return False
 
     def __exit__(self, *_):
-        self.kill()
-        self.wait()
+        self.end()
         listen_anew()
 
 
@@ -124,24 +119,24 @@ def try_rows():
     assert len(rows) == TABLE.count("\n\tX(") > 0
     for section, key, kind, words in rows:
         name, values = f"{section}.{key}", words.split() if kind == "WORD" else VALUES[kind]
-        check(name, disagreements({}, [{name: value} for value in ["", *values]]))
+        check_none(name, disagreements({}, [{name: value} for value in ["", *values]]))
 
 
 def try_combinations():
-    check("a listener can take the port of another",
-          disagreements({}, [{"network.listen": DNS, "dns.listen": "", "rpc.listen": GOSSIP}], True))
-    check("the own socket can have another name",
-          disagreements({}, [{"control.socket": "state/../kithd.sock"}], True))
+    check_none("a listener can take the port of another",
+               disagreements({}, [{"network.listen": DNS, "dns.listen": "", "rpc.listen": GOSSIP}], True))
+    check_none("the own socket can have another name",
+               disagreements({}, [{"control.socket": "state/../kithd.sock"}], True))
     for name, path in ("rpc.auth-key-file", "token"), ("cluster.join-file", "copy.join"):
-        check(f"the file of {name} can move",
-              disagreements({name: path}, [{name: "moved"}], True, lambda: os.rename(path, "moved")))
+        check_none(f"the file of {name} can move",
+                   disagreements({name: path}, [{name: "moved"}], True, lambda: os.rename(path, "moved")))
     for name in "rpc.listen", "http.listen":
-        check(f"an open {name} needs a secret", disagreements({}, [{name: "0.0.0.0:0"}], False))
+        check_none(f"an open {name} needs a secret", disagreements({}, [{name: "0.0.0.0:0"}], False))
     for name in sorted(front_ends):
         early = {f"{name}.listen": "10.254.253.252:0"}
         before = early | {"network.local": "10.254.253.0/24"}
-        check(f"{name} can wait for a bridge", disagreements(before, [before], True))
-        check("but not without network.local", disagreements(before, [early], False))
+        check_none(f"{name} can wait for a bridge", disagreements(before, [before], True))
+        check_none("but not without network.local", disagreements(before, [early], False))
 
 
 with tempfile.TemporaryDirectory() as directory:
@@ -161,5 +156,4 @@ with tempfile.TemporaryDirectory() as directory:
     listen_anew()
     try_rows()
     try_combinations()
-print(f"1..{len(results)}")
-raise SystemExit(not all(results))
+finish()

@@ -63,6 +63,7 @@ ci_scripts += \
 	%D%/dns_glibc.py \
 	%D%/dns_hosts.py \
 	%D%/environment.sh \
+	%D%/faults.sh \
 	%D%/handover.py \
 	%D%/http_examples.py \
 	%D%/http_readers.py \

@@ -12,7 +12,8 @@ import time
 import urllib.parse
 from pathlib import Path
 
-from shifted import BUILD, OWN_IP, Clock, Host, check, found, processes, run, until
+from harness import Process
+from shifted import BUILD, OWN_IP, Clock, Host, check, found, run, until
 
 RULES = Path(__file__).resolve().parents[2] / "contrib/prometheus/kith.rules.yml"
 PROMETHEUS = f"{OWN_IP}:19090"
@@ -51,10 +52,10 @@ def shut_down(host):
 def serve(host, name, release=0):
     """The program is cat, which exits when its input is closed."""
     words = ["run", "--service", name + ":80", "--meta", f"release={release}", "cat"]
-    processes.append(subprocess.Popen([BUILD / "kith", *words], env=host.env, stdin=subprocess.PIPE,
-                                      stderr=subprocess.PIPE))
+    process = Process([BUILD / "kith", *words], env=host.env, stdin=subprocess.PIPE,
+                      stderr=subprocess.PIPE)
     until(lambda: any(s["node"] == host.name for s in host.ask("services", name).get("services", ())))
-    return processes[-1]
+    return process
 
 
 def start_prometheus(*sources):
@@ -71,9 +72,8 @@ def start_prometheus(*sources):
         "rule_files": [str(RULES)], "scrape_configs": [job]}))
     log = Path("prometheus.log")
     with log.open("w") as out:
-        processes.append(subprocess.Popen(["prometheus", "--web.listen-address", PROMETHEUS,
-                                           "--config.file=prometheus.yml", "--storage.tsdb.path=data"],
-                                          stderr=out))
+        Process(["prometheus", "--web.listen-address", PROMETHEUS, "--config.file=prometheus.yml",
+                 "--storage.tsdb.path=data"], stderr=out)
     until(lambda: "Server is ready" in log.read_text())
 
 

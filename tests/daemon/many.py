@@ -10,12 +10,13 @@ is not: it is the machine's, too.
 import datetime
 import json
 import os
-import signal
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+
+from harness import Process, end_all
 
 BOUND_S = 120
 BUILD = os.environ["top_builddir"]
@@ -38,7 +39,7 @@ class Daemon:
             os.unlink(os.path.join(self.state, "kept"))
         with open(self.log, "wb") as log:
             # pylint: disable=consider-using-with
-            self.process = subprocess.Popen(
+            self.process = Process(
                 [KITHD, "-c", conf, "--state", self.state, "--socket", self.state + ".sock",
                  "--log", "json", "-o", f"network.listen=127.0.0.1:{self.port}",
                  *(word for option in options for word in ("-o", option))],
@@ -100,10 +101,7 @@ def one_round(daemons, conf):
                 return max(max(when.values()) for when in seen) - began
         return None
     finally:
-        for daemon in daemons:
-            daemon.process.send_signal(signal.SIGKILL)
-        for daemon in daemons:
-            daemon.process.wait()
+        end_all()
 
 
 def main(rounds, counts):

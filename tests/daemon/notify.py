@@ -5,10 +5,11 @@
 import os
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import time
+
+from harness import Process
 
 KITHD = os.path.join(os.environ["top_builddir"], "kithd")
 PATIENCE_S = 30  # a bound for slow machines, no claim
@@ -33,7 +34,7 @@ class Manager:
         self.config = os.path.join(tmp, "conf")
         with open(self.config, "w", encoding="utf-8") as f:
             f.write("[node]\ntag = a=1\n")
-        self.kithd = subprocess.Popen(
+        self.kithd = Process(
             [KITHD, "--dev", "-c", self.config],
             env=dict(os.environ, NOTIFY_SOCKET=address, TMPDIR=tmp, **environment),
             stdout=self.log, stderr=self.log)

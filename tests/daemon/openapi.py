@@ -3,10 +3,12 @@
 """Real responses fit the OpenAPI document, which http_lib.py checks in each call."""
 
 import json
+import os
 import re
 import subprocess
 
 import http_lib
+from harness import Process
 from interop import BUILD, until
 
 
@@ -78,8 +80,8 @@ def meet_a_member(d):
     addr = d.call("GET", "members/a")["member"]["addrs"][0]
     (d.home / "b.join").touch(0o600)
     (d.home / "b.join").write_text(d.kith("-q", "admit", "b", "-a", "test.authority", "--seed", addr))
-    b = subprocess.Popen([f"{BUILD}/kithd", "--dev", f"-ocluster.join-file={d.home}/b.join"],
-                         env={"TMPDIR": d.home}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    b = Process([f"{BUILD}/kithd", "--dev", f"-ocluster.join-file={d.home}/b.join"],
+                env={**os.environ, "TMPDIR": d.home}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         until(lambda: state() == ["alive"])
         member = d.call("GET", "members/b")["member"]
@@ -90,8 +92,7 @@ def meet_a_member(d):
         until(lambda: d.request("GET", "rtt/b").getresponse().status == 200)
         d.call("GET", "rtt/b")
     finally:
-        b.kill()
-        b.wait()
+        b.end()
     until(lambda: state() == ["failed"])
     d.call("POST", "join", {"addrs": member["addrs"]}, status=409)
     assert d.call("GET", "why/b")["why"]
@@ -110,7 +111,7 @@ def responses_fit_their_schemas(d):
     d.call("POST", "tags", {"set": {"k": "v"}, "persist": True})
     d.call("POST", "chaos", {"fault": "off"})
     d.call("POST", "stop")
-    d.restart()
+    d.kill_and_restart()
     d.call("POST", "leave")
     untried = {o["operationId"] for _, _, o in d.operations() if "operationId" in o} - d.validated
     # The first two need a quarantine and a raw revocation. http_watch.py validates the streams.

@@ -70,4 +70,4 @@ def visit_all(browser, check):
                 for is_proxy in False, True:
                     visit_site(browser, check, daemon, listener, is_proxy)
         finally:
-            daemon.kill()
+            daemon.end()

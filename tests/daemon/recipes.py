@@ -23,6 +23,7 @@ import traceback
 import urllib.request
 
 from dns_hosts import UNSHARE
+from harness import Process, check, finish, skip, skip_all
 from interop import BUILD, PATIENCE_S, Daemon
 
 MANUAL = pathlib.Path(os.environ["top_srcdir"], "man/kith-dns.7").read_text()
@@ -95,7 +96,7 @@ class World:
         self.resolv, self.nsswitch = self.etc("resolv.conf"), self.etc("nsswitch.conf")
         os.environ["KITH_DNS_SOCKET"] = f"{home}/dns.sock"
         self.kithd = Kithd(home)
-        stack.callback(self.kithd.kill)
+        stack.callback(self.kithd.end)
         self.owners = []
         backend = stack.enter_context(socket.create_server(("", 8080), backlog=4096))
         threading.Thread(target=self.accept, args=[backend], daemon=True).start()
@@ -117,9 +118,8 @@ class World:
 
     def spawn(self, name, *command):
         with open(self.home / f"{name}.log", "w") as log:
-            process = subprocess.Popen(command, stdout=log, stderr=log, cwd=self.home)
-        self.stack.callback(process.wait)
-        self.stack.callback(process.kill)
+            process = Process(command, stdout=log, stderr=log, cwd=self.home)
+        self.stack.callback(process.end)
 
     def start_root(self):
         key = run("dnssec-keygen", "-q", "-a", "ED25519", "-f", "KSK", ".", cwd=self.home).strip()
@@ -136,7 +136,7 @@ class World:
         while (first := len(self.addresses)) < size:
             if first % PER_HOST == 0:
                 self.owners.append(Peer(self.kithd, f"peer{len(self.owners)}"))
-                self.stack.callback(self.owners[-1].kill)
+                self.stack.callback(self.owners[-1].end)
             numbers = range(first, min(size, len(self.owners) * PER_HOST))
             services = [{"name": "web", "id": f"web{i}", "address": f"10.8.{i // 250}.{i % 250 + 1}",
                          "port": 8080} for i in numbers]
@@ -382,24 +382,14 @@ PROGRAMS = [Unbound, Bind, Dnsmasq, Containers, Resolved, ResolvedLink, Nss, HAP
             Prometheus]
 
 
-class Report:
-    count, failed = 0, False
-
-    def line(self, is_ok, text):
-        self.count += 1
-        self.failed |= not is_ok
-        print(f"{'ok' if is_ok else 'not ok'} {self.count} - {text}", flush=True)
-
-    def claim(self, program, text, function):
-        name, began = type(program).__name__, time.monotonic()
-        try:
-            function(program)
-            self.line(True, f"{name}: {text} ({time.monotonic() - began:.1f} s)")
-        except (AssertionError, OSError, subprocess.CalledProcessError):
-            print(traceback.format_exc()[-1500:])
-            for log in program.w.home.glob(f"{name}.log"):
-                print(log.read_text()[-1500:])
-            self.line(False, f"{name}: {text}")
+def claim(program, text, function):
+    name, began = type(program).__name__, time.monotonic()
+    try:
+        function(program)
+        check(f"{name}: {text} ({time.monotonic() - began:.1f} s)", True)
+    except (AssertionError, OSError, subprocess.CalledProcessError):
+        logs = "".join(log.read_text()[-1500:] for log in program.w.home.glob(f"{name}.log"))
+        check(f"{name}: {text}", False, traceback.format_exc()[-1500:] + logs)
 
 
 def settled(program):
@@ -424,7 +414,7 @@ def disturb(programs):
         thread.join()
 
 
-def try_size(w, programs, report, size):
+def try_size(w, programs, size):
     states = {}
 
     def finds(program):
@@ -437,21 +427,21 @@ def try_size(w, programs, report, size):
     w.grow(size)
     disturb(programs)
     for program in programs:
-        report.claim(program, f"finds {size} instances among other lookups", finds)
+        claim(program, f"finds {size} instances among other lookups", finds)
     w.kithd.process.terminate()
     w.kithd.process.wait()
     disturb(programs)
     w.kithd.start()
     for program in programs:
-        report.claim(program, f"finds {size} instances after a restart of kithd", finds_again)
+        claim(program, f"finds {size} instances after a restart of kithd", finds_again)
 
 
-def try_outages(w, proxies, report):
+def try_outages(w, proxies):
     """By default, HAProxy drops all servers after 30 s without a valid answer."""
     def outlast(outage):
         time.sleep(45)
         for proxy in proxies:
-            report.claim(proxy, f"keeps its servers while kithd is {outage}", HAProxy.check)
+            claim(proxy, f"keeps its servers while kithd is {outage}", HAProxy.check)
 
     identity = w.kithd.kith("-q", "admit", "unready", "-a", "test.authority")
     run(f"{BUILD}/kith", "-q", "join", "-", "--state", w.home / "unready", input=identity)
@@ -469,22 +459,21 @@ def try_outages(w, proxies, report):
 
 
 def inside(names):
-    report, programs = Report(), []
+    programs = []
     with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
         w = World(home, stack)
         for kind in (kind for kind in PROGRAMS if not names or kind.__name__ in names):
             if missing := [name for name in kind.needs if not shutil.which(name)]:
-                report.line(True, f"{kind.__name__} # SKIP {missing[0]} is missing")
+                skip(kind.__name__, f"{missing[0]} is missing")
                 continue
             programs.append(kind())
             programs[-1].w = w
-            report.claim(programs[-1], "takes its recipe", lambda program: program.start(w))
+            claim(programs[-1], "takes its recipe", lambda program: program.start(w))
         for size in SIZES:
-            try_size(w, programs, report, size)
+            try_size(w, programs, size)
         if proxies := [program for program in programs if isinstance(program, HAProxy)]:
-            try_outages(w, proxies, report)
-    print(f"1..{report.count}")
-    sys.exit(report.failed)
+            try_outages(w, proxies)
+    finish()
 
 
 def main():
@@ -492,7 +481,7 @@ def main():
         inside(sys.argv[2:])
     elif not all(map(shutil.which, ["named", "dnssec-signzone", "dig", "ip", "unshare"])) or \
             subprocess.call([*UNSHARE, "true"]):
-        print("1..0 # SKIP needs BIND, dig, ip and namespaces")
+        skip_all("needs BIND, dig, ip and namespaces")
     else:
         paths = filter(None, [f"{BUILD}/.libs", os.environ.get("LD_LIBRARY_PATH")])
         os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, "-B", __file__, "--inside", *sys.argv[1:]],

@@ -12,9 +12,10 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-import traceback
 from pathlib import Path
+
+import harness
+from harness import Process, Skip, case, finish, skip_all
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
 SOURCE = Path(os.environ["top_srcdir"]).resolve()
@@ -24,15 +25,8 @@ HANDSHAKE = b"\x82\xa7Command\xa9handshake\xa3Seq\x01\x81\xa7Version\x01"
 QUEUED = "gets the id when"
 
 
-class Skip(Exception):
-    pass
-
-
 def until(condition):
-    deadline = time.monotonic() + PATIENCE_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+    harness.until(condition, PATIENCE_S, gap_s=0.02)
 
 
 def kith(*words):
@@ -43,12 +37,12 @@ def ports(*flags):
     return [s["port"] for s in json.loads(kith("--json", "services", *flags).stdout)["services"]]
 
 
-class Process(subprocess.Popen):
+class Program(Process):
     def __call__(self, verb, number=0):
         print(verb, number, file=self.stdin, flush=True)
         return self.stdout.readline().strip()
 
-    def end(self):
+    def kill_group(self):
         if self.returncode is None:
             os.killpg(self.pid, signal.SIGKILL)
             self.wait()
@@ -56,13 +50,18 @@ class Process(subprocess.Popen):
 
 class Host(contextlib.ExitStack):
     def spawn(self, *words):
-        process = Process(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+        process = Program(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                           start_new_session=True)
+        self.callback(process.kill_group)
+        return process
+
+    def spawn_kithd(self, *words):
+        process = self.spawn(*words)
         self.callback(process.end)
         return process
 
     def start(self):
-        self.kithd = self.spawn(
+        self.kithd = self.spawn_kithd(
             os.environ.get("KITHD", BUILD / "kithd"), "-c", "kith.conf", "--state", "state", "--socket",
             "./kithd.sock", "-onetwork.listen=127.0.0.1:0", "-odns.listen=", "-ocontrol.app-group=*")
         assert kith("wait", "ready", "--for", "20s").returncode == 0
@@ -73,8 +72,8 @@ class Host(contextlib.ExitStack):
         Path("b.join").write_text(kith("admit", "-a", "test.authority", "b").stdout)
         kith("join", "./b.join", "--state", "b").check_returncode()
         os.symlink("b/kithd.sock", "b.sock")
-        peer = self.spawn(BUILD / "kithd", "-c", "kith.conf", "--state", "b", "--socket", "b/kithd.sock",
-                          "-onetwork.listen=127.0.0.1:0", "-odns.listen=")
+        peer = self.spawn_kithd(BUILD / "kithd", "-c", "kith.conf", "--state", "b", "--socket",
+                                "b/kithd.sock", "-onetwork.listen=127.0.0.1:0", "-odns.listen=")
         address = json.loads(kith("--json", "members").stdout)["members"][0]["addrs"][0]
         until(lambda: kith("-s", "./b.sock", "join", address).returncode == 0)
         kith("-s", "./b.sock", "wait", "ready").check_returncode()
@@ -84,7 +83,7 @@ class Host(contextlib.ExitStack):
     def crash(self):
         # This change waits for the disk, so the sessions are stored too.
         assert kith("tag", "set", "--persist", f"crash={self.kithd.pid}").returncode == 0
-        self.kithd.end()
+        self.kithd.kill_group()
 
     def restart(self):
         self.kithd.terminate()
@@ -133,14 +132,14 @@ def clients_find_their_users_kithd_when_it_starts_later(h):
 def successors_follow_in_order(h):
     old = h.program(1)
     dead, resigned, new, last = (h.program(port, QUEUED) for port in (2, 3, 4, 5))
-    dead.end()
+    dead.kill_group()
     assert resigned("deregister") == "ok" and ports() == [1]
     assert kith("drain", "web").returncode == kith("reload").returncode == 0
-    old.end()
+    old.kill_group()
     until(lambda: ports() == [4])
     assert new("deregister") == "ok" and ports() != []
     until(lambda: ports() == [5])
-    last.end()
+    last.kill_group()
     until(lambda: ports("--all") == [])
 
 
@@ -218,7 +217,7 @@ def a_daemon_keeps_the_drain_of_an_operator(h):
         assert ports() == [] and ports("--all") == [2], verb
         assert program("free") == "ok"
         until(lambda: ports() == [3])
-        successor.end()
+        successor.kill_group()
         until(lambda: ports("--all") == [])
 
 
@@ -236,7 +235,7 @@ def a_waiting_daemon_inherits_no_drain(h):
     holder = h.program(1)
     kith("drain", "web").check_returncode()
     assert QUEUED in daemonize(h, h.program(2, QUEUED))("register", 3)
-    holder.end()
+    holder.kill_group()
     until(lambda: ports() == [3])
 
 
@@ -292,7 +291,7 @@ def heartbeats_decide_the_health(h):
     h.restart()
     assert old("look") == "ok" and ports() == []
     assert old("beat") == "ok" and ports() == [60000]
-    old.end()
+    old.kill_group()
     until(lambda: ports("--all") == [100] and ports() == [])
     assert new("beat") == "ok"
 
@@ -354,28 +353,19 @@ TESTS = [
 ]
 
 
-def run(number, test):
-    title = f"{number} - {test.__name__.replace('_', ' ')}"
+def run(test):
     Path("kith.conf").touch()
     kith("init", "test", "--name", "a", "--state", "state", "--config", "conf", "--seed", "127.0.0.1:1",
          "--authority", "test.authority").check_returncode()
     signal.alarm(6 * PATIENCE_S)
-    try:
-        with Host() as host:
-            host.start()
-            test(host)
-    except Skip as reason:
-        return f"ok {title} # SKIP {reason}"
-    except Exception:
-        traceback.print_exc()
-        return f"not ok {title}"
-    return f"ok {title}"
+    with case(test), Host() as host:
+        host.start()
+        test(host)
 
 
 def main(tests):
     if not LIBRARY.exists():
-        print("1..1\nok 1 - registrations # SKIP by design: no shared library was built")
-        return
+        skip_all("by design: no shared library was built")
     signal.signal(signal.SIGALRM, lambda *_: sys.exit("timed out"))
     os.environ["KITH_SOCKET"] = "./kithd.sock"
     with tempfile.TemporaryDirectory() as home:
@@ -383,10 +373,10 @@ def main(tests):
             ["sh", "-c", '. "$top_srcdir/tests/support/example.sh"; compiles c "${CC:-cc}" "$@"', "-",
              SOURCE / "tests/api/registrant.c", LIBRARY, f"{home}/registrant"],
             env=dict(os.environ, top_builddir=str(BUILD)), check=True)
-        for number, test in enumerate(tests, 1):
+        for test in tests:
             os.chdir(tempfile.mkdtemp(dir=home))
-            print(run(number, test), flush=True)
-    print(f"1..{len(tests)}")
+            run(test)
+    finish()
 
 
 if __name__ == "__main__":

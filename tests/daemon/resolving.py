@@ -22,10 +22,10 @@ import sys
 import tempfile
 import threading
 import time
-import traceback
 from socket import AF_INET, AF_INET6, AF_UNSPEC
 
 from dns_hosts import UNSHARE
+from harness import finish, run_cases, skip, skip_all
 from interop import BUILD, PATIENCE_S, Daemon, until
 
 CLONE_NEWNS = 0x20000
@@ -82,7 +82,7 @@ class World:
         until(lambda: self.queries("started"))
         os.environ["KITH_CHECK"] = f"{BUILD}/kith-check"
         self.kithd = Kithd(home)
-        stack.callback(self.kithd.kill)
+        stack.callback(self.kithd.end)
         self.kith = self.kithd.kith
         self.kith("renew", "a", "--service", "*", "--external", "--authority", "test.authority")
         os.environ["KITH_DNS_SOCKET"] = f"{home}/dns.sock"
@@ -504,25 +504,13 @@ def hung_lookups_delay_no_other_name_and_no_stop(w):
 
 
 def run(cases):
-    failed = False
     with tempfile.TemporaryDirectory() as home, contextlib.ExitStack() as stack:
-        w = World(home, stack)
-        for number, case in enumerate(cases, 1):
-            try:
-                case(w)
-                print(f"ok {number} - {case.__name__}", flush=True)
-            except (AssertionError, OSError, TypeError):
-                traceback.print_exc()
-                print(f"not ok {number} - {case.__name__}", flush=True)
-                failed = True
+        run_cases(cases, World(home, stack))
     if not HAS_NSS:
-        print(f"ok {len(cases) + 1} - libnss_kith # SKIP by design: python cannot load this build's module")
-    count = len(cases) + (not HAS_NSS)
+        skip("libnss_kith", "by design: python cannot load this build's module")
     if not IS_GLIBC:
-        count += 1
-        print(f"ok {count} - hung lookups # SKIP by design: only glibc can be made to hang")
-    print(f"1..{count}")
-    sys.exit(failed)
+        skip("hung lookups", "by design: only glibc can be made to hang")
+    finish()
 
 
 def main():
@@ -544,11 +532,11 @@ def main():
              a_slow_answer_counts_after_fast_ones, *[hung_lookups_fail_no_other_http_check] * IS_GLIBC,
              *[hung_lookups_delay_no_other_name_and_no_stop] * IS_GLIBC])
     elif re.search(b"no (DNS|HTTP)", subprocess.check_output([f"{BUILD}/kithd", "-VV"])):
-        print("1..0 # SKIP by design: kithd is built without DNS or HTTP")
+        skip_all("by design: kithd is built without DNS or HTTP")
     elif not os.path.exists(f"{BUILD}/kith-check"):
-        print("1..0 # SKIP by design: kith-check is not built")
+        skip_all("by design: kith-check is not built")
     elif not all(map(shutil.which, ["dnsmasq", "ip", "unshare"])) or subprocess.call([*UNSHARE, "true"]):
-        print("1..0 # SKIP dnsmasq, ip or the right to make namespaces is missing")
+        skip_all("dnsmasq, ip or the right to make namespaces is missing")
     else:
         paths = filter(None, [f"{BUILD}/.libs", os.environ.get("LD_LIBRARY_PATH")])
         os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv, "--inside"],

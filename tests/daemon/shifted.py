@@ -11,34 +11,23 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 import traceback
 from pathlib import Path
+
+import harness
+from harness import Process, check, end_all, finish, skip
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
 MOCK_SSH = Path(__file__).resolve().with_name("mock_ssh.py")
 DAY_S = 86400
 PATIENCE_S = 30
-results = []
-processes = []
 # Another test could take a free port while its daemon is down; see own_ip in lib.sh.
 OWN_IP = ipaddress.ip_address("127.1.0.0") + os.getpid()
 addresses = (f"{OWN_IP}:{port}" for port in itertools.count(15484))
 
 
-def check(claim, holds, why=""):
-    results.append(bool(holds))
-    print(f"{'ok' if holds else 'not ok'} {len(results)} - {claim}", flush=True)
-    if not holds:
-        print("\n".join("# " + line for line in str(why).splitlines()), flush=True)
-
-
 def until(condition, within_s=PATIENCE_S):
-    deadline = time.monotonic() + within_s
-    while not condition():
-        assert time.monotonic() < deadline, "the state was not reached"
-        time.sleep(0.03)
-    return True
+    return harness.until(condition, within_s, gap_s=0.03)
 
 
 class Clock:
@@ -61,8 +50,7 @@ class Host:
         self.log = Path(name + ".log")
         self.renewer = f"{name}.renewer"
         self.env = dict(os.environ, KITH_SOCKET=os.path.abspath(name + ".sock"), SHIFT_FILE=str(clock.path),
-                        SHIFT_SYNCED="1", LD_PRELOAD=os.path.abspath("shifted_clock.so"),
-                        ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+                        SHIFT_SYNCED="1", LD_PRELOAD=os.path.abspath("shifted_clock.so"))
 
     def kith(self, *words, stdin="", code=0):
         done = subprocess.run([BUILD / "kith", *words], env=self.env, input=stdin, text=True,
@@ -94,14 +82,12 @@ class Host:
         settings = {"NETWORK_LISTEN": self.listen, "DNS_LISTEN": "", "LOG_FORMAT": "text", **settings}
         env = dict(self.env, **{"KITHD_" + key: value for key, value in settings.items()})
         with self.log.open("w") as log:
-            self.process = subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log)
-        processes.append(self.process)
+            self.process = Process(command, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def embed(self, **environment):
         """Runs tests/api/embedded.c from this state directory. Returns False in a static build."""
         if not (BUILD / ".libs/libkith.so").exists():
-            check("an embedded member takes part # SKIP by design: this build has no shared library", True)
+            skip("an embedded member takes part", "by design: this build has no shared library")
             return False
         source = Path(__file__).resolve().parents[2]
         sanitizer = ["-fsanitize=" + os.environ["SANITIZER"]] if os.environ.get("SANITIZER") else []
@@ -160,8 +146,5 @@ def run(*scenes):
                 logs = "".join(f"{log}:\n{log.read_text()[-1500:]}" for log in sorted(Path().glob("*.log")))
                 check(scene.__name__, False, traceback.format_exc() + logs)
             finally:
-                while processes:
-                    processes[-1].kill()
-                    processes.pop().wait()
-    print(f"1..{len(results)}")
-    sys.exit(0 if all(results) else 1)
+                end_all()
+    finish()

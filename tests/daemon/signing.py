@@ -14,7 +14,8 @@ import subprocess
 import threading
 from pathlib import Path
 
-from shifted import BUILD, DAY_S, Clock, Host, check, found, processes, run, until
+from harness import Process, skip
+from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
 
 ROOT = ("-a", "prod.authority")
 RELAY = ("-s", "relay.sock")
@@ -388,7 +389,7 @@ def advice():
 def timer():
     """The socket has another owner and group, as with control.group."""
     if os.geteuid() != 0:
-        return check("the timer reaches the socket # SKIP needs root", True)
+        return skip("the timer reaches the socket", "needs root")
     clock, first = cluster()
     first.kith("renew", "--install", "-", "-a", "renewer", stdin=first.kith("authority", "renewer").stdout)
     os.chown("a.sock", 5484, 5485)
@@ -419,9 +420,8 @@ def core_dumps():
         signal.signal(signal.SIGQUIT, signal.SIG_DFL)  # a shell ignores it for a background job
 
     for words in ("key", "passphrase", "prod.authority"), ("authority", "vouch", "x"):
-        process = subprocess.Popen([BUILD / "kith", *words, "--new", "word"], env=first.env,
-                                   preexec_fn=allow_dumps)
-        processes.append(process)
+        process = Process([BUILD / "kith", *words, "--new", "word"], env=first.env,
+                          preexec_fn=allow_dumps)
         with open("word", "w"):  # the command has its key, and waits for the passphrase
             limits = Path(f"/proc/{process.pid}/limits").read_text().splitlines()
             process.send_signal(signal.SIGQUIT)

@@ -11,7 +11,8 @@ import socket
 import sys
 from pathlib import Path
 
-from registration import BUILD, PATIENCE_S, SOURCE, Skip, kith, main, ports, until
+from harness import Skip
+from registration import BUILD, PATIENCE_S, SOURCE, kith, main, ports, until
 
 sys.path.append(str(SOURCE / "tests/cli"))
 from fake_kithd import Reader, pack  # noqa: E402
@@ -205,7 +206,7 @@ def a_cancelled_shutdown_keeps_running_programs(h):
     until(lambda: ports() == [])
     h.restart()
     assert ports() == [1]
-    old.end()
+    old.kill_group()
     until(lambda: ports() == [2])
 
 

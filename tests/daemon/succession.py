@@ -14,7 +14,7 @@ SOCKETS = ("./kithd.sock", "./b.sock")
 def a_successor_drains_only_itself(h, verb="drain"):
     old, new = h.program(1), h.program(2, QUEUED)
     assert new(verb, 1) == "ok" and ports() == [1]
-    old.end()
+    old.kill_group()
     until(lambda: ports("--all") == [])
     h.restart()
     assert new("look") == "ok" and ports("--all") == []
@@ -76,7 +76,7 @@ def a_stopping_run_passes_on_its_id_and_the_drain_of_an_operator(h):
         until(is_stopping)
         h.restart()
         old, holder = holder, run(h, port)
-        old.end()
+        old.kill_group()
         assert ports() == [] and "new disk" in kith("services", "--all").stdout
     kith("undrain", "web").check_returncode()
     until(lambda: ports() == [3])
@@ -132,7 +132,7 @@ def a_new_process_has_closed_breakers(h):
     old, same, moved = h.program(1), h.program(1, QUEUED), h.program(2, QUEUED)
     for program in (old, same):
         open_breakers()
-        program.end()
+        program.kill_group()
     open_breakers()
     peer.send_signal(signal.SIGSTOP)
     assert moved("deregister") == "ok"

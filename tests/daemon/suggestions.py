@@ -13,14 +13,14 @@ import os
 import re
 import shlex
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 
+from harness import PATIENCE_S, Process, check, end_all, finish, until
+
 BUILD = Path(os.environ["top_builddir"]).resolve()
 SOURCES = Path(os.environ["top_srcdir"]).resolve() / "src"
-PATIENCE_S = 20
 VERBS = {v["name"]: v for v in json.loads(subprocess.check_output([BUILD / "kith", "help", "-j"]))["verbs"]}
 # Prose in which "kith" does not begin a command to run.
 MENTIONS = re.compile(
@@ -68,20 +68,6 @@ ELSEWHERE = {
 PLACEHOLDER = r"%[-.*\d]*l*[sud]|\b[A-Z]{2,}\b"
 WORD = re.compile(r"\s+((?:'[^']*'|\\'|[^\s,;()'?&|])+)")
 succeeded = []
-daemons = []
-results = []
-
-
-def check(name, holds):
-    results.append(bool(holds))
-    print(f"{'ok' if holds else 'not ok'} {len(results)} - {name}", flush=True)
-
-
-def until(condition):
-    deadline = time.monotonic() + PATIENCE_S
-    while not condition():
-        assert time.monotonic() < deadline, "the state was not reached"
-        time.sleep(0.02)
 
 
 def command_at(text):
@@ -159,9 +145,7 @@ class Host:
 
     def spawn(self, line):
         with self.log.open("w") as log:
-            self.process = subprocess.Popen("exec " + line, shell=True, env=self.env, stdout=log,
-                                            stderr=log)
-        daemons.append(self.process)
+            self.process = Process("exec " + line, shell=True, env=self.env, stdout=log, stderr=log)
 
     def start(self, command=None):
         command = command or f"kithd --state {shlex.quote(self.state)}"
@@ -425,7 +409,7 @@ def run_unaided(first, suggestion):
         watcher = Host("watcher")
         watcher.env = first.env
         watcher.spawn(command)
-        peer = admitted(first, f"peer-{len(daemons)}")
+        peer = admitted(first, f"peer-{len(succeeded)}")
 
         def has_output():
             peer.run(f"kith tag set at={time.time()} && kith register web:80 && kith deregister web")
@@ -472,12 +456,9 @@ def main():
                 scene(first)
             coverage(first)
         finally:
-            for process in daemons:
-                process.kill()
-                process.wait()
-    print(f"1..{len(results)}")
-    return 0 if all(results) else 1
+            end_all()
+    finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

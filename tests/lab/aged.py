@@ -30,7 +30,7 @@ class Ageing:
                         "-ldl"], check=True)
         (self.top / "shift").write_bytes(struct.pack("q", -AGE_DAYS * 86400))
         self.past = dict(os.environ, LD_PRELOAD=str(self.top / "clock.so"),
-                         SHIFT_FILE=str(self.top / "shift"), ASAN_OPTIONS="verify_asan_link_order=0")
+                         SHIFT_FILE=str(self.top / "shift"))
         self.kith("authority", "vouch", "site", "--vouches", "--external", "-a", self.authority)
         self.delegate = next(self.authority.parent.rglob("site.authority"))
 

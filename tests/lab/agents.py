@@ -10,6 +10,7 @@ import tempfile
 from pathlib import Path
 
 import aged
+from harness import Process, end_all
 from lab import BOUND_S, BUILD, KITH, KITHD, _die_with_parent, becomes_true
 
 SOURCE = Path(__file__).resolve().parents[2]
@@ -80,10 +81,6 @@ class Client:
         return sorted(found)
 
 
-def until(condition):
-    return becomes_true(condition, BOUND_S) is not None
-
-
 def kith(*words, **more):
     return subprocess.run([KITH, *words], text=True, capture_output=True, timeout=BOUND_S, **more)
 
@@ -114,8 +111,8 @@ class Agent:
 
     def spawn(self, role, *command):
         with open(self.directory / f"{role}.log", "ab") as log:
-            self.processes[role] = subprocess.Popen(command, cwd=self.directory, stdin=subprocess.DEVNULL,
-                                                    stdout=log, stderr=log, preexec_fn=_die_with_parent)
+            self.processes[role] = Process(command, cwd=self.directory, stdin=subprocess.DEVNULL,
+                                           stdout=log, stderr=log, preexec_fn=_die_with_parent)
 
     def kill(self, *roles):
         for role in roles or list(self.processes):
@@ -201,7 +198,9 @@ class Cluster(list):
 
     def __exit__(self, *_):
         for agent in self:
-            agent.kill()
+            if "handle" in agent.processes:
+                agent.kill("handle")
+        end_all(process for agent in self for process in agent.processes.values())
         self.top.cleanup()
 
     def add(self, names, handlers, **options):
@@ -210,7 +209,8 @@ class Cluster(list):
             self.append(self.kind(name, Path(self.top.name, str(len(self)))))
             self[-1].setup(self[0], handlers, **options)
         for agent in self:
-            if not until(lambda: agent.is_ready() and len(agent.members("alive")) == len(self)):
+            if becomes_true(lambda: agent.is_ready() and len(agent.members("alive")) == len(self),
+                            BOUND_S) is None:
                 raise RuntimeError(agent.read("daemon.log") + agent.read("handle.log"))
         if aged.IS_WANTED and len(self) == len(names):
             self[0].ageing.finish([(agent.directory / "sock", agent.directory) for agent in self])

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from agents import build
 from datacenter import SEED_NAME, NameServer, add_other_cards, advertised, ip, reaches, start
+from harness import skip_all
 from lab import BOUND_S, BUILD, run, scene, wait_for
 
 
@@ -96,4 +97,4 @@ if Path(BUILD, ".libs/libkith.so").exists():
         scene([forgotten_everywhere], hosts=3, families="4", cluster=False),
         scene([a_subnet_to_listen_on], hosts=2, families="4", cluster=False),
         scene([ipv6_only], hosts=2, families="6", cluster=False))
-print("1..0 # SKIP by design: no shared library was built")
+skip_all("by design: no shared library was built")

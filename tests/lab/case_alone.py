@@ -18,6 +18,7 @@ from deploy.events import Site
 from deploy.machine import NEW, kill_group
 from deploy.proxies import PROXIES, HAProxy
 from deploy.runner import is_installed
+from harness import skip_all
 from lab import BOUND_S, PORT, Lab, Net, Unavailable, _ready, check, finish, say, skip, wait_for
 
 CONF = "[http]\nlisten = 127.0.0.1:8500\n[answers]\nwhen-alone = keep\n[timing]\nforget-after = 1m\n"
@@ -158,7 +159,7 @@ async def play(lab, proxies, closed_s, has_other_port):
         check("no kithd fails", not lab.casualties(), lab.casualties())
     finally:
         for machine in [*site.machines, spare, other]:
-            machine.power_off()
+            machine.close()
 
 
 def main():
@@ -173,8 +174,7 @@ def main():
         _ready()
         Net(2, 1).close()
     except Unavailable as reason:
-        print(f"1..0 # SKIP {reason}")
-        return
+        skip_all(f"{reason}")
     proxies = list(filter(is_installed, PROXIES if closed_s else [HAProxy]))
     with Lab(hosts=6, families="4", cluster=False, conf=CONF + ("" if closed_s else FAST)) as lab:
         lab.admit(lab.hosts)

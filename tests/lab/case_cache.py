@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 
 from agents import build, kith
+from harness import skip_all
 from lab import BOUND_S, BUILD, check, run, say, scene, wait_for
 
 RETURNS_TO_QUARANTINE = 4
@@ -122,4 +123,4 @@ def sharded_cache(lab):
 
 if Path(BUILD, ".libs/libkith.so").exists():
     run(scene([sharded_cache], hosts=3, families="4", cluster=False))
-print("1..0 # SKIP by design: no shared library was built")
+skip_all("by design: no shared library was built")

@@ -25,6 +25,7 @@ from pathlib import Path
 from statistics import median
 
 from fast_clock import SECOND_US, Clock, Daemon
+from harness import skip_all
 from lab import Unavailable, _ready, check, finish, say
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
@@ -286,8 +287,7 @@ def main():
             raise Unavailable("by design: only glibc's malloc reports the size of the heap")
         _ready()
     except Unavailable as reason:
-        print(f"1..0 # SKIP {reason}")
-        return
+        skip_all(f"{reason}")
     if "LAB_CHURN_ALONE" not in os.environ:
         os.execvpe("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv],
                    dict(os.environ, LAB_CHURN_ALONE="1"))

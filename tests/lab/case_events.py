@@ -8,8 +8,8 @@ import signal
 import time
 
 import aged
-from agents import Cluster, Kith, kith, until
-from lab import CRIES, check, finish
+from agents import Cluster, Kith, kith
+from lab import CRIES, check, finish, until
 
 YEAR_2026_UNIX_S = 1767225600
 HANDLERS = [

@@ -16,6 +16,7 @@ import sys
 from pathlib import Path
 
 from clients import dig
+from harness import skip_all
 from incidents import entries
 from lab import BOUND_S, BUILD, KITH, KITHD, becomes_true, check, run, scene, skip, wait_for
 
@@ -239,8 +240,8 @@ def external(lab):
 
 FEATURES = subprocess.run([KITHD, "-VV"], capture_output=True, text=True, check=True).stdout
 if "no DNS" in FEATURES or "no HTTP" in FEATURES:
-    print("1..0 # SKIP by design: this kithd is built without DNS or HTTP")
+    skip_all("by design: this kithd is built without DNS or HTTP")
 elif shutil.which("dig") is None:
-    print("1..0 # SKIP dig is missing (Debian: bind9-dnsutils)")
+    skip_all("dig is missing (Debian: bind9-dnsutils)")
 else:
     run(scene([breakers, failover, external], hosts=5, families="4", cluster=False))

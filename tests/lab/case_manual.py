@@ -249,8 +249,7 @@ class Replay:
         except (OSError, RuntimeError) as error:
             self.report(check, "runs to its end", False, error)
         finally:
-            for shell in self.shells.values():
-                shell.close()
+            terminal.close_all(self.shells.values())
         crashes = [line for shell in self.shells.values() for log in shell.home.glob("*.log")
                    for line in log.read_text().splitlines() if any(word in line for word in CRIES)]
         if crashes:

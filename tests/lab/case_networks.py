@@ -10,6 +10,7 @@ import sys
 import time
 import traceback
 
+from harness import skip_all
 from lab import Lab, Unavailable, _ready, check, finish, say, skip
 from networks.answers import why_no_nss
 from networks.job import Job, Pending, Wrong
@@ -52,8 +53,7 @@ def main(patterns):
         _ready()
         try_kernel()
     except Unavailable as reason:
-        print(f"1..0 # SKIP {reason}")
-        return
+        skip_all(f"{reason}")
     if reason := why_no_nss():
         skip("getaddrinfo gives addresses that work", reason)
     # Each job gets a new process, whose end frees the servers and the namespaces.

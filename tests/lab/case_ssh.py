@@ -341,7 +341,7 @@ def certificates():
                    cwd=shells["two"].home, check=True)
     (shells["two"].home / "shift").write_bytes(struct.pack("q", -500 * 86400))
     on("two", f"{STOP}; rm -f {STATE}/certificate; key=$(kith -q init --identity)\n"
-              "ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=~/clock.so SHIFT_FILE=~/shift "
+              "LD_PRELOAD=~/clock.so SHIFT_FILE=~/shift "
               f"kith admit b --key $key -a /lab/admin/prod.authority >{STATE}/cluster.join")
     expect("an expired host needs the flag", admit, 6, "expired")
     on("two", "touch late")
@@ -425,8 +425,7 @@ def over_ssh(lab):
         via()
         retired_file()
     finally:
-        for shell in shells.values():
-            shell.close()
+        terminal.close_all(shells.values())
 
 
 run(scene([over_ssh], hosts=3, families="4", cluster=False))

@@ -10,6 +10,7 @@ import tempfile
 import time
 from pathlib import Path
 
+from harness import skip_all
 from lab import Unavailable, _ready, check, finish, say
 from torture import runner
 
@@ -38,4 +39,4 @@ def main():
 try:
     main()
 except Unavailable as reason:
-    print(f"1..0 # SKIP {reason}")
+    skip_all(f"{reason}")

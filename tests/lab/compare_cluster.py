@@ -12,6 +12,7 @@ import tempfile
 import time
 
 from compare_programs import DOWN, ENVIRONMENT, UP
+from harness import Process
 from lab import Lab
 
 CLONE_NEWNET = 0x40000000
@@ -112,7 +113,7 @@ class Cluster:
         """Releases their daemons at one instant, and returns it."""
         gate, opener = os.pipe()
         for host in hosts:
-            host.process = subprocess.Popen(
+            host.process = Process(
                 ["setpriv", "--pdeathsig", "KILL", *host.enter, "nice", "-n", str(PRIORITY_GAP),
                  "sh", "-c", 'echo; read -r _; exec "$@"', "-", *self.program.command(host, self.hosts[0])],
                 stdin=gate, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=ENVIRONMENT)

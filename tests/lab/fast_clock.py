@@ -9,11 +9,14 @@ import mmap
 import operator
 import os
 import select
+import signal
 import socket
 import struct
 import subprocess
 import time
 from pathlib import Path
+
+from harness import Process
 
 SECOND_US = 1_000_000
 PATIENCE_S = 60  # of real time
@@ -29,7 +32,7 @@ class Daemon:
         self.key = theirs.detach()
         descriptors = self.key, clock.inputs.fileno()
         with open(log, "wb") as file:
-            self.process = subprocess.Popen(
+            self.process = Process(
                 command, stdin=subprocess.DEVNULL, stdout=file, stderr=file, pass_fds=descriptors,
                 env=dict(clock.env, FAST_TURNS="%d %d" % descriptors))
         os.dup2(self.socket.fileno(), self.key, inheritable=False)
@@ -88,9 +91,13 @@ class Clock:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, failure, *_):
         for daemon in list(self.daemons.values()):
-            daemon.kill()
+            if failure:
+                daemon.kill()
+            else:
+                daemon.process.send_signal(signal.SIGQUIT)
+                self.run_until(daemon.has_ended, daemon)
 
     @property
     def now_us(self):

@@ -31,6 +31,8 @@ import time
 import traceback
 
 import aged
+import harness
+from harness import Process, becomes_true, check, end_all, finish, say, skip, skip_all
 
 BUILD = os.environ.get("top_builddir", ".")
 KITH = os.path.join(BUILD, "kith")
@@ -47,29 +49,11 @@ class Unavailable(Exception):
     """This machine does not allow a lab; the text is the reason."""
 
 
-# ---- TAP
-
-_count = _failed = 0
+# ---- waits
 
 
-def say(text):
-    print("\n".join("# " + line for line in str(text).splitlines()), flush=True)
-
-
-def check(claim, holds, why=""):
-    global _count, _failed
-    _count += 1
-    _failed += not holds
-    print(f"{'ok' if holds else 'not ok'} {_count} - {claim}", flush=True)
-    if not holds and why:
-        say(why)
-    return bool(holds)
-
-
-def skip(claim, reason):
-    global _count
-    _count += 1
-    print(f"ok {_count} - {claim} # SKIP {reason}", flush=True)
+def until(condition):
+    return harness.until(condition, BOUND_S, gap_s=0.05)
 
 
 def wait_for(condition, within_s, claim):
@@ -78,16 +62,6 @@ def wait_for(condition, within_s, claim):
     if check(claim, took is not None, f"not within {within_s} s"):
         say(f"    after {took:.1f} s")
     return took
-
-
-def becomes_true(condition, within_s):
-    """The seconds until condition() holds, or None."""
-    began = time.monotonic()
-    while not condition():
-        if time.monotonic() - began > within_s:
-            return None
-        time.sleep(0.05)
-    return time.monotonic() - began
 
 
 def figures(what, seconds):
@@ -244,8 +218,8 @@ class Host:
     def spawn(self, *command, **more):
         """A command on that host, in the background; it ends with the test."""
         # pylint: disable=consider-using-with, subprocess-popen-preexec-fn
-        return subprocess.Popen(["nsenter", f"--net={self.namespace}", "--", *command],
-                                preexec_fn=_die_with_parent, **{"stdin": subprocess.DEVNULL, **more})
+        return Process(["nsenter", f"--net={self.namespace}", "--", *command],
+                       preexec_fn=_die_with_parent, **{"stdin": subprocess.DEVNULL, **more})
 
     def start(self, *options, environment=None):
         with open(self.log, "ab") as log:
@@ -335,9 +309,7 @@ class Lab:
         self.close()
 
     def close(self):
-        for host in self.hosts:
-            if host.process is not None:
-                host.kill()
+        end_all(host.process for host in self.hosts if host.process is not None)
         if self.net is not None:
             self.net.close()
         self.directory.cleanup()
@@ -391,7 +363,7 @@ class Lab:
             view.update(self.views([host])[host])
             return bool(view)
 
-        becomes_true(answers, BOUND_S)
+        until(answers)
         return {h.name for h in self.hosts} - set(view) - {host.name}
 
     def running(self):
@@ -442,8 +414,9 @@ class Lab:
                     left.remove(viewer)
                     taken += [max(0.0, now - m["state_age_ms"] / 1000) for m in about]
             time.sleep(0.05 if len(left) < 10 else 0.3)
-        if claim is not None:
-            check(claim, not left, f"not within {within_s} s at {[h.name for h in left]}")
+        if claim is not None or left:
+            check(claim or f"{[h.name for h in seen]} are seen {state}", not left,
+                  f"not within {within_s} s at {[h.name for h in left]}")
         if left:
             self.tell()
             return None
@@ -551,12 +524,5 @@ def run(*scenes):
                 fallen = lab.casualties()
                 check("no kithd fell", not fallen, "\n".join(fallen))
     except Unavailable as reason:
-        print(f"1..0 # SKIP {reason}")
-        sys.exit(0)
+        skip_all(f"{reason}")
     finish()
-
-
-def finish():
-    """Prints the TAP plan and exits."""
-    print(f"1..{_count}")
-    sys.exit(_failed != 0)

@@ -18,6 +18,7 @@ from addresses.callers import compile_programs
 from addresses.programs import need
 from addresses.table import ROWS
 from addresses.trial import try_row
+from harness import skip_all
 from lab import Unavailable, _ready, check, finish, say, skip
 from networks.wiring import try_kernel
 
@@ -119,8 +120,7 @@ def main(options):
         _ready()
         try_kernel()
     except Unavailable as reason:
-        print(f"1..0 # SKIP {reason}")
-        return
+        skip_all(f"{reason}")
     # Each cell gets a new process, whose end frees the servers and the namespaces.
     with tempfile.TemporaryDirectory() as compiled, \
             multiprocessing.get_context("fork").Pool(options.jobs, maxtasksperchild=1) as pool:

@@ -22,6 +22,7 @@ from pathlib import Path
 import examples
 import terminal
 from compare_answers import APPLICATION, TAG, require
+from harness import skip_all
 from lab import check, run, say, scene, wait_for
 
 CLIENTS = Path(__file__).resolve().with_name("move_clients.py")
@@ -144,7 +145,7 @@ class Site:
         hosts = []
         for host in lab.hosts:
             hosts.append(Host(host, self.place))
-            stack.callback(hosts[-1].shell.close)
+            stack.callback(terminal.close_all, [hosts[-1].shell])
         self.servers, self.agents, self.name_server = hosts[:3], hosts[3:6], hosts[6]
         self.proxy, self.docker, self.jobs = self.agents
         self.instances = {"web": [host.address for host in self.agents], "db": [self.docker.address],
@@ -313,6 +314,5 @@ def move(lab):
 
 for program in "consul", "traefik", "nft", "ss", "dnsmasq", "curl", "jq":
     if shutil.which(program) is None:
-        print(f"1..0 # SKIP {program} is missing")
-        sys.exit(0)
+        skip_all(f"{program} is missing")
 run(scene([move], hosts=7, families="4", cluster=False))

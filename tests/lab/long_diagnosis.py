@@ -16,6 +16,7 @@ import time
 import traceback
 
 import lab as labs
+from harness import skip_all
 from troubles import ANSWERS, CAUSES, HEALTHY, TROUBLES
 
 POLL_S = 1
@@ -102,6 +103,7 @@ def diagnose(lab, trouble):
         yield f"{view} names the cause", view not in missing, f"no {pattern!r} in:\n{observer.texts[view]}"
     rounds = lab.peer.stats("node.rounds") + WATCHED_ROUNDS
     observer.wait({}, lambda: lab.peer.stats("node.rounds") >= rounds)
+    assert lab.peer.stats("node.rounds") >= rounds, "the peer did not probe"
     yield "no false cause is named", not observer.false_causes, "\n".join(sorted(observer.false_causes))
     if os.environ.get("LAB_VERBOSE"):
         labs.say(f"=== {trouble.name}\n{observer.describe()}")
@@ -135,8 +137,7 @@ def main():
     try:
         labs._ready()  # pylint: disable=protected-access
     except labs.Unavailable as reason:
-        print(f"1..0 # SKIP {reason}")
-        return
+        skip_all(f"{reason}")
     chosen = [i for i, t in enumerate(TROUBLES) if not sys.argv[1:] or t.name in sys.argv[1:]]
     with multiprocessing.get_context("fork").Pool(int(os.environ.get("LAB_JOBS", "12"))) as pool:
         for name, took_s, results in pool.imap_unordered(run_one, chosen):

@@ -7,8 +7,8 @@ import shutil
 import subprocess
 import tempfile
 
-from agents import Cluster, Kith, Serf, until
-from lab import BOUND_S, check, finish, skip
+from agents import Cluster, Kith, Serf
+from lab import BOUND_S, check, finish, skip, until
 
 CLIENT = """
 const serf = require('node-serf'), {once} = require('events'), {promisify} = require('util');

@@ -11,8 +11,8 @@ import signal
 import subprocess
 from pathlib import Path
 
-from agents import Cluster, Kith, kith, until
-from lab import BOUND_S, check, finish
+from agents import Cluster, Kith, kith
+from lab import BOUND_S, check, finish, until
 
 SERF2KITH = Path(__file__).resolve().parents[2] / "contrib/serf2kith"
 RPC_KEY = "the-key-of-the-rpc-clients"

@@ -5,8 +5,8 @@
 import json
 import os
 
-from agents import Cluster, Kith, until
-from lab import CRIES, check, finish
+from agents import Cluster, Kith
+from lab import CRIES, check, finish, until
 
 
 class Old(Kith):

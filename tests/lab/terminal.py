@@ -18,6 +18,7 @@ import time
 from pathlib import Path
 
 import lab
+from harness import end_signal, judge_exit
 
 BUILD = Path(lab.BUILD).resolve()
 BOUND_S = 120  # for one command; longer than the waits in the examples
@@ -31,19 +32,27 @@ STAND_INS = {
         """,
     "scp": r"""exec cp -p $(echo "$@" | sed -E 's|(root@)?([a-z0-9-]+):|/lab/\2/|g')""",
     "systemctl": """
+        # Starts kithd after a command. Its parent stays, to record the exit status.
+        start_after() {
+            echo $({
+                exec 2>>~/kithd.log
+                (exec >&2; eval "$1"; exec kithd) &
+                echo $!
+                exec >&2
+                wait $!
+                echo $! $? >>~/kithd.exits
+            } &) >~/kithd.pid
+        }
         case $* in
         'is-active --quiet kithd') exec test -e ~/kithd.pid ;;
         'try-restart --no-block kithd')
             pid=$(cat ~/kithd.pid) && kill "$pid" || exit 0
-            (while grep -qs '^State:.[^Z]' "/proc/$pid/status"; do sleep 0.02; done
-                exec kithd) >>~/kithd.log 2>&1 &
-            echo $! >~/kithd.pid
+            start_after 'while grep -qs "^State:.[^Z]" "/proc/$pid/status"; do sleep 0.02; done'
             exec touch ~/restarting ;;
         'start kithd' | 'enable --now kithd')
             ! rm ~/restarting 2>/dev/null || exec kith -q wait 'members>=1'
             # With the file "late", the unit is active before kithd listens, as after an expiry.
-            (test ! -e ~/late || sleep 1; exec kithd) >>~/kithd.log 2>&1 &
-            echo $! >~/kithd.pid
+            start_after 'test ! -e ~/late || sleep 1'
             test ! -e ~/late || exit 0
             exec kith -q wait 'members>=1' ;;
         'restart kithd') systemctl stop kithd && exec systemctl start kithd; exit ;;
@@ -123,6 +132,7 @@ class Terminal:
     def __init__(self, host, name, place, release=None):
         self.home, self.count = place / name, 0
         self.home.mkdir()
+        (self.home / "kithd.exits").touch()
         (self.home / ".curlrc").write_text("fail\nsilent\nshow-error\n")
         _make_root(place / f"{name}.root", release)
         environment = {key: value for key, value in os.environ.items()
@@ -153,7 +163,30 @@ class Terminal:
             time.sleep(0.005)
         return int(status.read_text()), output
 
+    def _exits(self):
+        """Maps the pid of each kithd that systemctl has started, and that has ended, to its status."""
+        return dict(map(int, line.split()) for line in (self.home / "kithd.exits").read_text().splitlines())
+
+    def end_kithd(self):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            pid = int((self.home / "kithd.pid").read_text())
+            if pid not in self._exits() and self.shell.poll() is None:
+                os.kill(pid, end_signal(pid))
+                lab.until(lambda: pid in self._exits())
+        for status in self._exits().values():
+            judge_exit(f"kithd on {self.home.name}", 128 - status, self.home / "kithd.log")
+
     def close(self):
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.shell.pid, signal.SIGKILL)
         self.shell.communicate()
+
+
+def close_all(terminals):
+    """Ends every kithd first, because one that ssh has started would die with the caller's shell."""
+    try:
+        for terminal in terminals:
+            terminal.end_kithd()
+    finally:
+        for terminal in terminals:
+            terminal.close()

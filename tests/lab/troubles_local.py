@@ -105,8 +105,7 @@ def kith(*words, age_s=0):
         raise labs.Unavailable("there is no libfaketime (Debian: libfaketime)")
     return subprocess.run([labs.KITH, *words], check=True, text=True, capture_output=True,
                           timeout=labs.BOUND_S, env={
-        **os.environ, "LD_PRELOAD": library[0], "FAKETIME": f"-{age_s}",
-        "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}).stdout
+        **os.environ, "LD_PRELOAD": library[0], "FAKETIME": f"-{age_s}"}).stdout
 
 
 def write_ticket(lab, ttl="60d", age_s=0, authority=None):

@@ -15,6 +15,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from harness import check, finish, say
+
 CYCLE_MAX = 7
 NM = shlex.split(os.environ.get("NM") or "nm")
 CC = shlex.split(os.environ.get("CC") or "cc")
@@ -155,14 +157,12 @@ def results():
 
 
 def main():
-    outcomes = list(results())
-    print(f"1..{len(outcomes)}")
-    for number, (passed, name, notes) in enumerate(outcomes, 1):
-        print(f"{'ok' if passed else 'not ok'} {number} - {name}")
+    for passed, name, notes in results():
+        check(name, passed)
         for note in notes:
-            print(f"# {note}")
-    return 0 if all(passed for passed, _, _ in outcomes) else 1
+            say(note)
+    finish()
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    main()

@@ -5,14 +5,15 @@
 import collections
 import os
 import re
-import sys
 from pathlib import Path
+
+from harness import check_none, finish
 
 TOP = Path(os.environ["top_srcdir"])
 # tests/unit/local.mk and tests/fuzz/local.mk add the last two lists to the quick tier.
 TIER_LIST = r"(?:quick|ci|slow)_scripts|(?:quick|slow)_programs|unit_tests|fuzz_programs"
 # A script is a test if it prints a TAP plan, or hands over to code that does.
-PLAN = r"done_testing$|[\"']1\.\.[{%]|^ *run\(scene|exec sh "
+PLAN = r"done_testing$|[\"']1\.\.[{%]|^ *finish\(\)|^ *run\(scene|exec sh "
 
 
 def assigned(makefile, variable):
@@ -54,10 +55,6 @@ def find_faults():
         case.name for case in cases if f"| `{case.stem}` |" not in index]
 
 
-results = list(find_faults())
-for number, (claim, faults) in enumerate(results, 1):
-    print(f"{'not ok' if faults else 'ok'} {number} - {claim}")
-    for fault in faults:
-        print(f"# {fault}")
-print(f"1..{len(results)}")
-sys.exit(any(faults for _, faults in results))
+for claim, faults in find_faults():
+    check_none(claim, faults)
+finish()

@@ -5,9 +5,9 @@
 import os
 import re
 import subprocess
-import sys
 from pathlib import Path
 
+from harness import check_none, finish
 from rows import ROWS
 
 TOP = Path(__file__).resolve().parents[2]
@@ -49,8 +49,6 @@ def find_faults():
         name for name in used - replaced if CHANGES_FILES.fullmatch(name)}
 
 
-results = list(find_faults())
-for number, (claim, faults) in enumerate(results, 1):
-    print(f"{'not ok' if faults else 'ok'} {number} - {claim}", *sorted(faults), sep="\n# ")
-print(f"1..{len(results)}")
-sys.exit(any(faults for _, faults in results))
+for claim, faults in find_faults():
+    check_none(claim, sorted(faults))
+finish()

@@ -14,6 +14,7 @@ import tempfile
 import time
 from pathlib import Path
 
+import harness
 from injector import Injector
 
 PATIENCE_S = 30
@@ -48,7 +49,7 @@ def write_files(files):
         os.chmod(name, mode)
 
 
-class Process(subprocess.Popen):
+class Process(harness.Process):
     def __init__(self, words, env, stdin=subprocess.DEVNULL, stdout=None):
         self.log = tempfile.TemporaryFile()
         # Without a terminal, kith cannot prompt for a passphrase.

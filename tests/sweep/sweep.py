@@ -17,6 +17,7 @@ import zlib
 from fnmatch import fnmatch
 from pathlib import Path
 
+from harness import check, end_all, finish, say
 from host import Host
 from oracle import Sweep
 from rows import ROWS
@@ -41,8 +42,8 @@ def build_programs(prefix, out):
                     "-o", out / "member", HERE / "member.c", f"-L{lib}", "-lkith"], check=True)
     return Programs(kith, kithd, out / "member", {
         "PATH": os.environ["PATH"], "KITHD": str(kithd), "LD_LIBRARY_PATH": str(lib),
-        "LD_PRELOAD": str(out / "inject.so"), "UBSAN_OPTIONS": "halt_on_error=1:abort_on_error=1",
-        "ASAN_OPTIONS": "verify_asan_link_order=0:abort_on_error=1"})
+        "LD_PRELOAD": str(out / "inject.so"), "UBSAN_OPTIONS": os.environ["UBSAN_OPTIONS"],
+        "ASAN_OPTIONS": os.environ["ASAN_OPTIONS"]})
 
 
 def is_chosen(options, task, point):
@@ -82,7 +83,8 @@ def sweep_row(options, programs, task):
             counts["failed"] += 1
             notes.append(f"{row.name} fails without a fault: {error!r}")
         finally:
-            host.end_all()
+            host.injector.set("off")
+            end_all()
     share = f" {task.share + 1}/{task.shares}" * (task.shares > 1)
     return f"{row.name}{share}, {time.monotonic() - began:.0f} s", counts, notes
 
@@ -124,18 +126,17 @@ def main():
         if os.access("/dev/shm", os.W_OK):
             tempfile.tempdir = "/dev/shm"  # a sync takes no time there
         with multiprocessing.get_context("fork").Pool(min(options.jobs, len(chosen))) as pool:
-            for number, (name, counts, notes) in enumerate(pool.imap_unordered(work, chosen), 1):
+            for name, counts, notes in pool.imap_unordered(work, chosen):
                 total += counts
-                print(f"{'not ok' if counts['failed'] else 'ok'} {number} - {name}: {summary(counts)}",
-                      *notes, sep="\n# ", flush=True)
+                check(f"{name}: {summary(counts)}", not counts["failed"])
+                for note in notes:
+                    say(note)
             pool.close()
             pool.join()
-    is_effective = total["points"] > 2 * total["missed"]
-    print(f"{'ok' if is_effective else 'not ok'} {len(chosen) + 1} - most points are reached")
-    print(f"# {summary(total)}")
-    print(f"1..{len(chosen) + 1}")
-    return total["failed"] > 0 or not is_effective
+    check("most points are reached", total["points"] > 2 * total["missed"])
+    say(summary(total))
+    finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -128,6 +128,11 @@ class Machine:
             await self.stop_kithd(keeps_sockets)
             await self.start_kithd()
 
+    def close(self):
+        if self.host.process is not None:
+            self.host.process.end()
+        self.power_off()
+
     def power_off(self):
         if self.host.process is not None:
             kill_group(self.host.process)  # first, so that it stores nothing about the others' end

@@ -17,6 +17,7 @@ import traceback
 from datacenter import add_other_cards
 from deploy.backends import KINDS
 from deploy.events import EVENTS, Site
+from harness import skip_all
 from lab import Lab, Net, Unavailable, _ready, check, finish, say, skip
 
 # Without processor time to spare, the labs would measure their own delays.
@@ -65,7 +66,7 @@ async def play(lab, plan, proxies):
                 break
     finally:
         for machine in site.machines:
-            machine.power_off()
+            machine.close()
     return results
 
 
@@ -122,8 +123,7 @@ def run(plans, proxies, runs=1):
         _ready()
         Net(2, 1).close()
     except Unavailable as reason:
-        print(f"1..0 # SKIP {reason}")
-        return
+        skip_all(f"{reason}")
     proxies, results = list(filter(is_installed, proxies)), []
     plans = plans * runs if proxies else []
     with multiprocessing.get_context("fork").Pool(LABS_MAX) as pool:

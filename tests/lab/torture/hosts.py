@@ -9,7 +9,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from lab import BOUND_S, KITH, KITHD, becomes_true
+from lab import BOUND_S, KITH, KITHD, until
 
 from . import calls
 from .model import KEPT, Facts, require
@@ -48,7 +48,7 @@ class Daemon:
         (self.top / "handled").touch()
         (self.top / "mode").write_bytes(SOUND)
         self.environment = {**os.environ, "LD_PRELOAD": str(programs / "disk.so"),
-                            "ASAN_OPTIONS": "verify_asan_link_order=0", "TORTURE_DISK": str(self.disk),
+                            "TORTURE_DISK": str(self.disk),
                             "TORTURE_DISK_MODE": str(self.top / "mode")}
         self.name = self.id = self.identity_file = self.handlers = self.watch = None
         self.session = None  # the process of kith run
@@ -164,12 +164,14 @@ class Daemon:
             with contextlib.suppress(shutil.Error):
                 return shutil.copytree(source, target)
 
-        becomes_true(copy, BOUND_S)
+        until(copy)
 
     def close(self):
         self.mend()
         self.kill_clients()
         self.end_session()
+        if self.process is not None:
+            self.process.end()
         self.log_reader.kill()
         self.log_reader.wait()
         os.close(self.log_pipe)
