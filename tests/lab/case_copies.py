@@ -7,7 +7,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from lab import BOUND_S, KITH, KITHD, becomes_true, check, run, scene, wait_for
+from lab import BOUND_S, KITH, KITHD, check, run, scene, until, wait_for
 
 SOON_S = 15  # half of the time that an announced stop may last
 # Runs a command with its own /etc/machine-id, in a private mount namespace.
@@ -19,10 +19,6 @@ ON_BOOT = ["unshare", "--mount", "--uts", "sh", "-ec",
            'if [ "$1" = temporary ]; then mkdir /etc/run; mount -t tmpfs none /etc/run; '
            'cp /etc/machine-id /etc/run; mount --bind /etc/run/machine-id /etc/machine-id; fi; '
            'shift 2; exec "$@"']
-
-
-def until(condition):
-    assert becomes_true(condition, BOUND_S) is not None
 
 
 def kith(*words, machine=None):

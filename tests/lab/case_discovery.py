@@ -12,7 +12,7 @@ import threading
 import time
 
 from clients import CLIENTS, ConsulLibrary, HAProxy, Prometheus, Resolver
-from lab import BOUND_S, Unavailable, becomes_true, check, run, say, scene, skip, wait_for
+from lab import Unavailable, check, run, say, scene, skip, until, wait_for
 
 
 def http(host, path):
@@ -177,7 +177,7 @@ def rolling_restart(lab):
         host.start()
         answers(lab, lab.hosts, f"{host.name} restarted, and names all", at=[host])
         looker.busy.discard(host)
-    becomes_true(lambda: min(looker.count.values()) >= 15, BOUND_S)  # Prometheus takes over what is new every 5 s
+    until(lambda: min(looker.count.values()) >= 15)  # Prometheus takes over what is new every 5 s
     looker.is_over = True
     looker.join()
     check(f"no look-up lacked an instance, of {dict(looker.count)}",

@@ -6,15 +6,11 @@ import json
 import os
 import subprocess
 
-from lab import BOUND_S, BUILD, KITH, becomes_true, check, run, scene, skip, wait_for
+from lab import BOUND_S, BUILD, KITH, check, run, scene, skip, until, wait_for
 
 SETTLED_MS = 5000  # see NAMES in kith-admission(7)
 EXIT_CONFIG = 78
 HAS_NSS = not os.environ.get("SANITIZER")  # getent cannot load a sanitized library
-
-
-def until(condition):
-    assert becomes_true(condition, BOUND_S) is not None
 
 
 def enrol(lab, host, name, ticket=True):

@@ -67,7 +67,7 @@ def boot(host):
     return server
 
 
-def settle(lab, hosts, application):
+def settles(lab, hosts, application):
     def is_settled():
         return application.lookups >= enough and lab.all_see_all() and all(
             advertised(hosts[0], host) == {host.seed()} for host in hosts)
@@ -111,7 +111,7 @@ def rolling_replacement(lab):
             hosts.append(new)
             dns.publish(hosts)
             plug(new)
-            if not check(f"{new.name} replaces {old.name}", settle(lab, hosts, application)):
+            if not check(f"{new.name} replaces {old.name}", settles(lab, hosts, application)):
                 lab.tell()
                 break
             application.hosts.append(new)

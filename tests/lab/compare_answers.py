@@ -239,7 +239,8 @@ class Watch:
         require(self._is_steady, "right answers and successful requests before the event")
 
     def results(self, bound_s):
-        becomes_true(self._is_steady, self.began + bound_s - time.monotonic())
+        # A run that never becomes steady is a result too.
+        _ = becomes_true(self._is_steady, self.began + bound_s - time.monotonic())
         self.close()
         time.sleep(TIMEOUT_S)  # the last requests end
         results = {"wrong_s": round(self._right_since() - self.began, 3), "late_s": round(self.late_s, 3)}

@@ -82,7 +82,7 @@ def repeat(lab, times, what, begin, end, begun=None):
         went.append(max(took))
         if command is not None:
             finish(command)
-        lab.recover()
+        assert lab.recover()
         host.kith("deregister", service)
         until_named(lab.hosts, service, set(), time.monotonic())
     if check(f"{what}: named nowhere, {times} times", len(went) == times):

@@ -10,14 +10,9 @@ import signal
 import socket
 from pathlib import Path
 
-from lab import BOUND_S, becomes_true
+from lab import BOUND_S, until
 
 CONF = "[timing]\nprofile = local\n[chaos]\nallow = yes\n"
-
-
-def until(condition):
-    if becomes_true(condition, BOUND_S) is None:
-        raise TimeoutError("the state was not reached")
 
 
 def start(host, *options):

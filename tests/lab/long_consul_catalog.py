@@ -142,7 +142,7 @@ def play(lab, episode, log):
         if step == crash_at:
             SEEN["crashes"] += 1
             lab.hosts[0].kill()
-            lab.recover()
+            assert lab.recover()
         for host in lab.hosts:
             if becomes_true(lambda h=host: instances(h, KITH_PORT, episode.names) == listed,
                             BOUND_S) is None:
@@ -179,7 +179,7 @@ def node_on_two_hosts(lab):
     copy = register(second, "twin-db")
     check("a second host registers a copy", copy.status == 200, str(copy))
     second.kill()
-    lab.recover()
+    assert lab.recover()
     put(second, KITH_PORT, "deregister", {"Node": "twin", "ServiceID": "twin-web"})
     wait_for_count("twin-web", 0)
     answers = [put(host, KITH_PORT, "deregister", {"Node": "twin"}) for host in (second, first)]

@@ -110,7 +110,7 @@ def own_names(lab):
                      'hostname box && mount --bind "$1" /etc/hosts && '
                      'mount --bind "$2" /etc/resolv.conf && shift 2 && exec "$@"', "-", *files]
     owner.run("ip", "addr", "add", "172.17.0.1/32", "dev", "lo")
-    lab.recover()
+    assert lab.recover()
     owner.wrapper = []
     for status, names in ((403, ["box.example.net", "box.other.example", "172.17.0.2"]),
                           (200, ["box", "BOX.lan.example", "172.17.0.1", "box.example.org"])):
@@ -121,7 +121,7 @@ def own_names(lab):
     owner.move()
     wait_for(lambda: addresses(viewer, "spring") == {owner.address()}, BOUND_S, "and follows a new one")
     owner.stop()
-    lab.recover()
+    assert lab.recover()
     check("a restart keeps the name", get(owner, "agent/service/spring")["Address"] == "box.example.org")
     container = {"Name": "spring", "Address": "172.17.0.2"}
     refusal = put(owner, "service/register", container).body
@@ -241,7 +241,8 @@ def prometheus(lab):
         with running(lab, scraper, "prometheus", "prometheus", f"--config.file={conf}",
                      f"--storage.tsdb.path={way}",
                      f"--web.listen-address=127.0.0.1:{PROMETHEUS_PORT}") as log:
-            becomes_true(lambda: lacks_consul_sd(log) or targets() == wanted, BOUND_S)
+            # The claim below shows the difference.
+            _ = becomes_true(lambda: lacks_consul_sd(log) or targets() == wanted, BOUND_S)
             if lacks_consul_sd(log):
                 skip(claim, "this build lacks it (conda-forge: prometheus)")
             else:
@@ -378,7 +379,8 @@ def consul_template(lab):
     viewer = lab.hosts[2]
 
     def compare(claim, line):
-        becomes_true(lambda: line in from_consul() and from_consul() == from_kith(), BOUND_S)
+        # The claim below shows the difference.
+        _ = becomes_true(lambda: line in from_consul() and from_consul() == from_kith(), BOUND_S)
         wanted, got = from_consul(), from_kith()
         check(f"consul-template renders the same {claim}", line in wanted and wanted == got,
               "\n".join([f"expected: {line}", *difflib.ndiff(wanted, got)]))

@@ -21,7 +21,7 @@ import time
 from typing import Callable, Optional
 
 import troubles_local as local
-from lab import ALL, BOUND_S, KITH, PORT, Unavailable, becomes_true
+from lab import ALL, KITH, PORT, Unavailable, becomes_true, until
 
 STEP_NOTICED_S = 25  # a difference must last 10 s; the regular look at the clock comes after 60 s
 
@@ -72,7 +72,7 @@ def heal(lab):
 def shut_down(lab):
     """Sends the signals of a power-off under systemd, and then the host goes dark."""
     lab.host.process.send_signal(signal.SIGPWR)
-    becomes_true(lambda: "daemon.shutdown" in lab.host.log_tail(), BOUND_S)
+    until(lambda: "daemon.shutdown" in lab.host.log_tail())
     lab.host.stop()
     lab.net.cut(lab.host)
 
@@ -80,16 +80,16 @@ def shut_down(lab):
 def stop_and_restart_peer(lab):
     """The peer then knows of the announcement only from its snapshot."""
     lab.host.stop()
-    becomes_true(lambda: "member.failed" in lab.peer.log_tail(), BOUND_S)
+    until(lambda: "member.failed" in lab.peer.log_tail())
     lab.peer.stop()
     lab.peer.start()
-    becomes_true(lambda: "stats" in lab.peer.kith("stats"), BOUND_S)
+    until(lambda: "stats" in lab.peer.kith("stats"))
 
 
 def replay(lab):
     lab.net.record(ALL, ALL)
     rounds = lab.host.stats("node.rounds") + 3
-    becomes_true(lambda: lab.host.stats("node.rounds") >= rounds, BOUND_S)
+    until(lambda: lab.host.stats("node.rounds") >= rounds)
     if lab.net.replay() == 0:
         raise RuntimeError("no datagram was recorded")
 
@@ -153,14 +153,13 @@ def clock(ahead_s):
         write_clock(lab, ahead_s)
         lab.host.start(environment={
             "LD_PRELOAD": library[0], "FAKETIME_TIMESTAMP_FILE": lab.host.state + ".clock",
-            "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
+            "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"})
     return cause
 
 
 def clock_jumps(lab):
     clock(0)(lab)
-    becomes_true(lambda: lab.host.kith("status").get("state") == "healthy", BOUND_S)
+    until(lambda: lab.host.kith("status").get("state") == "healthy")
     write_clock(lab, 26 * 3600)
     assert becomes_true(lambda: "clock.differs" in lab.host.log_tail(), STEP_NOTICED_S) is not None
 

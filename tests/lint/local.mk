@@ -13,7 +13,8 @@ ci_scripts += \
 	%D%/module_layers.py \
 	%D%/service.sh \
 	%D%/tidy.sh \
-	%D%/tiers.py
+	%D%/tiers.py \
+	%D%/waits.py
 
 # configure.sh tries configure many times; `contrib/check ci` runs it once, not every make check.
 EXTRA_DIST += tests/FOES.md %D%/configure.sh %D%/layers.txt %D%/names.sh

@@ -61,7 +61,7 @@ def after_step(c):
 # ---- the operator's part
 
 
-def recover(c):
+def mend_all(c):
     """Starts what is down, ends quarantines, closes breakers, and repeats doubtful revocations."""
     for d in c.daemons:
         if d.process is None:
@@ -293,7 +293,7 @@ def logs_are_text(d):
 
 def look(c, asked):
     """Runs the cheap checks first, because a settling repeats them until they hold."""
-    recover(c)
+    mend_all(c)
     tags, services = hosts_agree(c)
     observed = {d: facts_are_kept(c, d) for d in c.daemons}
     trust_is_kept(c)

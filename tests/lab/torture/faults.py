@@ -34,7 +34,8 @@ def start(c, _, rng):
         if d.process is None:
             d.start()
             if rng.random() < .7:
-                becomes_true(d.look_ready, START_S if d.mode == SOUND else 0)
+                # The next step may also meet a daemon that is not ready.
+                _ = becomes_true(d.look_ready, START_S if d.mode == SOUND else 0)
 
 
 def usually_start(c, d, rng):
@@ -196,7 +197,8 @@ def forget_everywhere(c, d):
         return calls.send(other, calls.Request("rpc", "kith.forget", {"name": d.name}, None),
                           .3).code != "refused"
 
-    becomes_true(lambda: all(is_forgotten_by(other) for other in c.daemons if other.is_ready), 3)
+    # A daemon may refuse for as long as it considers the member alive.
+    _ = becomes_true(lambda: all(is_forgotten_by(other) for other in c.daemons if other.is_ready), 3)
 
 
 # ---- the state directory
