@@ -23,6 +23,18 @@ PROGRAM = os.environ.setdefault("KITH_CHECK", f"{BUILD}/kith-check")
 OK = b"HTTP/1.1 200 OK\r\n"
 EMPTY = OK + b"Content-Length: 0\r\n\r\n"
 FAILED, SKIPPED = 0, 1  # the statuses of fetch/words.h
+# Stops its process before each of the first two connections to PORT.
+STOPPER_C = """#include <netinet/in.h>
+#include <signal.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int connect(int fd, const struct sockaddr *to, socklen_t len) {
+    static int stops;
+    if (to->sa_family == AF_INET && ((struct sockaddr_in *)to)->sin_port == htons(PORT) && stops++ < 2)
+        raise(SIGSTOP);
+    return syscall(SYS_connect, fd, to, len);
+}
+"""
 
 
 def openssl(*words):
@@ -271,17 +283,27 @@ def a_check_fails_if_kith_check_keeps_exiting(stack):
 
 
 def a_check_keeps_its_state_while_kithd_stands_still(stack):
+    """kithd stops itself, because on a busy machine a signal from here can come after the timeout."""
+    def has_stopped():
+        return os.waitid(os.P_PID, kithd.process.pid, os.WSTOPPED | os.WNOHANG)
+
     kithd = start_kithd(stack, "paused")
     with socket.create_server(("127.0.0.1", 0), backlog=0) as full:
         stack.enter_context(socket.create_connection(full.getsockname()))
-        kithd.kith("register", "web", f"--check-tcp={full.getsockname()[1]}", "--check-interval=1h",
-                   "--check-timeout=1s", "--check-initial=passing")
-        dialing = f":{full.getsockname()[1]:04X} 02 "  # SYN_SENT
-        until(lambda: dialing in pathlib.Path("/proc/net/tcp").read_text())
-        kithd.process.send_signal(signal.SIGSTOP)
+        port = full.getsockname()[1]
+        subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", f"-DPORT={port}",
+                        "-o", "stopper.so", "-xc", "-"], input=STOPPER_C, text=True, check=True)
+        kithd.restart(LD_PRELOAD=os.path.abspath("stopper.so"))
+        # kithd may stop before it answers.
+        register = Process([f"{BUILD}/kith", "-qs", "paused/kithd.sock", "register", "web",
+                            f"--check-tcp={port}", "--check-interval=1h", "--check-timeout=1s",
+                            "--check-initial=passing"])
+        stack.callback(register.end)
+        until(has_stopped)
         time.sleep(1.6)  # the fault: a pause that outlasts the timeout
         kithd.process.send_signal(signal.SIGCONT)
-        until(lambda: "kithd fell behind" in kithd.log())
+        until(has_stopped)
+    kithd.process.send_signal(signal.SIGCONT)
     # The retry finds the port closed, so only that may be the first failure.
     until(lambda: "service.unhealthy" in kithd.log())
     assert "health=critical" not in kithd.log().partition("kithd fell behind")[0]
