@@ -124,7 +124,7 @@ start b -o "network.listen=$listen_b"
 # What b kept says that c is alive at once, and may have an older address of it: they have met when
 # each holds what the other says of itself by now.
 until_true sees c alive b
-until_true lists b "$listen_c"
+until_true lists b "$(addr c)"
 stop b TERM # saves what it knows
 kill -9 "$(pid a)" "$(pid c)"
 end_of a
