@@ -73,9 +73,9 @@ check.interval = 200ms
 check.exec = . $tmp/script
 check.interval = 200ms
 [service.slow]
-check.exec = sleep 1000 & echo \$\$ \$! >$tmp/slow; sleep 1000
+check.exec = sleep 1000 & echo \$\$ \$! >>$tmp/slow; sleep 1000
 check.interval = 1h
-check.timeout = 300ms
+check.timeout = 1s
 EOF
 cluster a b c
 start a -c "$tmp/a.conf"
@@ -86,7 +86,7 @@ start b -o "cluster.seed=$(addr a)"
 check "a port that takes connections" comes b passing tcp
 check "a command that ends well" comes b passing script
 check "whose output its host has" output script 'all is well'
-check "one that takes too long has failed" comes b critical slow 'the command did not finish within 0.300 s'
+check "one that takes too long has failed" comes b critical slow 'the command did not finish within 1.000 s'
 slow_is_gone() { read -r shell child <"$tmp/slow" && no_process "$shell" && no_process "$child"; }
 check "and is ended, with all that it started" until_true slow_is_gone
 script 'echo disk is filling; exit 1'
