@@ -58,6 +58,8 @@ class Site:
             shell = terminal.Terminal(host, name, self.place, OLD_PREFIX if name == "older" else None)
             self.shells[name] = stack.enter_context(contextlib.closing(shell))
             self.do(f"printf '{CONF}' >/etc/kith/kith.conf; umask 077", name)
+        for shell in self.shells.values():
+            stack.callback(shell.end_kithd)
         self.restarting, self.finished_turns, self.embedded_logs = None, collections.Counter(), []
 
     def attempt(self, command, on="admin"):
