@@ -80,7 +80,6 @@ static uint32_t take_census(struct kith_node *n)
 	struct kith_life *lives = kith_mem_new(&n->alloc, ps->count, sizeof(*lives));
 	uint32_t count = 0, missing;
 
-	kith_timer_stop(n, &ps->census);
 	if (lives == NULL)
 		return UINT32_MAX;
 	for (uint32_t at = 0; at < ps->count; at++) {
@@ -98,24 +97,20 @@ static uint32_t take_census(struct kith_node *n)
 	return missing;
 }
 
-/* Between two censuses, the last verdict stands. */
-static bool is_isolated(struct kith_node *n)
+static bool needs_census(const struct kith_node *n)
+{
+	return n->peers->has_mass_failure && kith_peers_present(n) > 1;
+}
+
+/* The verdict waits for the timer, so that no state in the middle of a batch causes an event. */
+void kith_isolation_judge_soon(struct kith_node *n)
 {
 	struct kith_peers *ps = n->peers;
-	bool is;
 
-	if (!ps->has_mass_failure || kith_peers_present(n) <= 1) {
-		kith_timer_stop(n, &ps->census);
-		return ps->has_mass_failure;
-	}
-	if (n->now < ps->next_census_at) {
-		kith_isolation_judge_soon(n);
-		return ps->isolated;
-	}
-	is = is_over_a_third(n, take_census(n));
-	ps->next_census_at =
-		n->now + ps->count * (is ? ISOLATED_PAUSE_PER_MEMBER_US : PAUSE_PER_MEMBER_US);
-	return is;
+	if (needs_census(n))
+		kith_timer_set_earlier(n, &ps->census, kith_us_max(n->now, ps->next_census_at));
+	else if (ps->isolated != ps->has_mass_failure)
+		kith_timer_set_earlier(n, &ps->census, n->now);
 }
 
 void kith_isolation_judge(struct kith_node *n)
@@ -123,28 +118,29 @@ void kith_isolation_judge(struct kith_node *n)
 	struct kith_peers *ps = n->peers;
 	const uint32_t failed = ps->by_status[KITH_STATUS_FAILED] - ps->stopped -
 				(kith_peers_present(n) > 1 ? ps->long_failed : 0);
-	struct kith_event e = {.kind = ps->isolated ? KITH_EVENT_REJOINED : KITH_EVENT_ISOLATED};
 
 	if (ps->has_mass_failure && !is_over_a_third(n, failed))
 		ps->mass_failure_end = n->now;
 	ps->has_mass_failure = is_over_a_third(n, failed);
-	if (is_isolated(n) == ps->isolated)
-		return;
-	ps->isolated = !ps->isolated;
-	kith_out_event(n, &e);
-}
-
-void kith_isolation_judge_soon(struct kith_node *n)
-{
-	if (n->peers->has_mass_failure)
-		kith_timer_set_earlier(n, &n->peers->census,
-				       kith_us_max(n->now, n->peers->next_census_at));
+	kith_isolation_judge_soon(n);
 }
 
 void kith_isolation_on_timer(struct kith_node *n, void *owner)
 {
+	struct kith_peers *ps = n->peers;
+	const bool is_isolated =
+		needs_census(n) ? is_over_a_third(n, take_census(n)) : ps->has_mass_failure;
+	const kith_us pause_us = is_isolated ? ISOLATED_PAUSE_PER_MEMBER_US : PAUSE_PER_MEMBER_US;
+	struct kith_event e = {.kind = is_isolated ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};
+
 	(void)owner;
-	kith_isolation_judge(n);
+	ps->next_census_at = n->now + ps->count * pause_us;
+	if (kith_timer_is_set(&ps->census) && ps->census.heap.at < ps->next_census_at)
+		kith_timer_set(n, &ps->census, ps->next_census_at);
+	if (is_isolated == ps->isolated)
+		return;
+	ps->isolated = is_isolated;
+	kith_out_event(n, &e);
 }
 
 void kith_isolation_on_clock(struct kith_node *n, bool differs)

@@ -24,7 +24,8 @@ void kith_isolation_count_out(struct kith_node *n, const struct kith_peer *p);
 void kith_isolation_count_in(struct kith_node *n, struct kith_peer *p);
 /* Stops counting the failures that are no longer recent. */
 void kith_isolation_sweep(struct kith_node *n);
-/* Call it after the member counts changed. Emits KITH_EVENT_ISOLATED or KITH_EVENT_REJOINED. */
+/* Call it after the member counts changed. A timer then emits KITH_EVENT_ISOLATED or
+ * KITH_EVENT_REJOINED. */
 void kith_isolation_judge(struct kith_node *n);
 /* Call it after any other change of a member. */
 void kith_isolation_judge_soon(struct kith_node *n);

@@ -93,7 +93,7 @@ static void who_is_isolated_dials_the_seeds_it_misses(void **state)
 		kith_peer_set_status(f.n, p, KITH_STATUS_SUSPECT, NULL);
 		kith_peer_set_status(f.n, p, KITH_STATUS_FAILED, NULL);
 	}
-	assert_true(f.n->peers->isolated);
+	assert_true(f.n->peers->has_mass_failure);
 	fix_forget(&f);
 	fix_run(&f, KITH_DIAL_FIRST);
 	assert_int_equal(f.n->join->dials[0].seed.attempts, 1);

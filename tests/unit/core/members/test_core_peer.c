@@ -24,13 +24,20 @@ static void isolation_is_judged_when_a_member_is_added(void **state)
 		peers[i] = person_joins(&f, &p, i + 1);
 	for (i = 0; i < 2; i++)
 		fails(&f, peers[i]);
-	fix_collect(&f);
+	fix_run(&f, KITH_MS);
 	assert_true(f.n->peers->isolated);
 	assert_int_equal(fix_events(&f, KITH_EVENT_ISOLATED), 1);
 	fix_forget(&f);
 	person_joins(&f, &p, 10);
+	fix_run(&f, KITH_MS);
 	assert_false(f.n->peers->isolated);
 	assert_int_equal(fix_events(&f, KITH_EVENT_REJOINED), 1);
+	fix_forget(&f);
+	fails(&f, peers[2]); /* a state that passes within one input is no news */
+	assert_true(f.n->peers->has_mass_failure);
+	kith_peer_set_status(f.n, peers[2], KITH_STATUS_ALIVE, NULL);
+	fix_run(&f, 100 * KITH_MS);
+	assert_int_equal(fix_events(&f, KITH_EVENT_ISOLATED), 0);
 	fix_end(&f);
 }
 
@@ -52,6 +59,7 @@ static void old_failures_count_only_for_a_node_that_is_alone(void **state)
 	fix_run(&f, KITH_SWEEP);
 	assert_int_equal(fix_events(&f, KITH_EVENT_REJOINED), 1);
 	fails(&f, peers[2]);
+	fix_run(&f, 100 * KITH_MS);
 	assert_false(f.n->peers->isolated);
 	fails(&f, peers[3]);
 	fix_run(&f, KITH_FAILURE_RECENT + KITH_SWEEP);
