@@ -73,6 +73,9 @@ for claim in 'never n00 failed' 'steady n00 web' 'stat rounds_failed max 0'; do
 	unobserved "$claim; run 1s"
 	unobserved "boot; crash n01; $claim at n01; run 1s"
 done
+alone() { printf 'hosts 1\nboot\nis all %s\n' "$1" | "$sim" run --clear -; [ $? -eq "$2" ]; }
+check "the only host sees itself alive" alone alive 0
+check "and not failed" alone failed 1
 unobserved 'agree within 1s'
 unobserved 'traffic max 1 over 1s'
 unobserved 'boot; steady n00 web at n00; run 1s'

@@ -59,6 +59,8 @@ struct observers observers_choose(struct scenario *s, const struct scenario_valu
 {
 	struct observers o = {.cluster = s->cluster, .at = at, .subjects = subjects};
 
+	if (o.cluster->count == 1) /* the only host observes itself */
+		o.subjects = NULL;
 	o.is_mutual = count_running(&o) == 0;
 	observers_require(&o);
 	return o;
