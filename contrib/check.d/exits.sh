@@ -16,7 +16,6 @@ exception() {
 	daemon/config_check | daemon/serf2kith) echo "its kithd only reads the configuration" ;;
 	daemon/check_resources) echo "it kills its only daemon on purpose" ;;
 	lab/case_cache) echo "all its members are embedded" ;;
-	cli/demo) echo "kith demo is the parent of its daemons, so only the sanitizers report them" ;;
 	esac
 }
 

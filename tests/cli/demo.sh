@@ -34,8 +34,21 @@ check "it ends by itself where no terminal is" says "Stopped the daemons and rem
 check "the directory is removed" empty
 check "no daemon is left" none_left
 
+# The demo ignores how its daemons end, so this parent records that for the node a.
+cat >"$tmp/parent" <<KITHD
+#!/bin/sh
+case "\$*" in *kith-demo.*/a.*) ;; *) exec "$top_builddir/kithd" "\$@" ;; esac
+trap 'kill \$!; wait \$!; echo \$? >"$tmp/status"' TERM
+"$top_builddir/kithd" "\$@" &
+wait
+KITHD
+chmod +x "$tmp/parent"
+export KITHD="$tmp/parent"
 run demo --json
+unset KITHD
 check "demo as JSON" exits 0
+check "its daemon ends well" grep -qx 0 "$tmp/status"
+judge_exit kithd "$(cat "$tmp/status")"
 check "one document" \
 	json '[s["step"] for s in d["steps"]] == [1, 2, 3, 4] and d["why"]["member"]["state"] == "failed"'
 run demo --json --keep
