@@ -342,7 +342,7 @@ static void a_member_keeps_a_family_that_only_its_gossip_port_lacks(void **state
 {
 	(void)state;
 	for (int i = 0; i < 20; i++)
-		fake_node_offer(w.rpc.node, &w.rpc.node->members[1], (char[]){(char)('a' + i), 0},
+		fake_node_offer(w.rpc.node, &w.rpc.node->members[1], &"abcdefghijklmnopqrst"[i],
 				(uint16_t)(100 + i));
 	results[GOSSIP][1] = KITH_DIAL_SILENT;
 	run_s(60);
