@@ -157,7 +157,9 @@ static void a_second_restart_keeps_the_service_of_an_absent_client(void **state)
 
 	(void)state;
 	run_listing(c, WITNESS, 2, 4 * S);
+	c->opts.inventory_grace_us = 0; /* this time, as an embedding program sets it */
 	restart(c, OWNER);
+	kith_node_service_grace(c->nodes[OWNER].node, cluster_clock(c, OWNER), 6 * S);
 	return_late(c, 0, 6 * S);
 }
 
