@@ -11,6 +11,7 @@ in_shell() {
 	out=$(sh -c ". \"\$0\"; $1; ok; done_testing" "$top_srcdir/tests/daemon/lib.sh" 2>&1)
 	code=$?
 }
+# shellcheck disable=SC2034 # the claims of lib.sh read out and code
 in_python() {
 	out=$(PYTHONPATH=$top_srcdir/tests/support python3 -B -c \
 		"from harness import *; $1; check('', True); finish()" 2>&1)
