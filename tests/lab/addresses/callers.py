@@ -200,6 +200,7 @@ def neighbours(family):
 
 CLIENTS = {
     "haproxy": proxy(proxies.HAProxy),
+    "haproxy-ipv4": proxy(proxies.HAProxyPreferringIPv4),
     "haproxy-unbound": proxy(proxies.HAProxyBehindUnbound),
     "nginx": proxy(proxies.Nginx),
     "nginx-watcher": proxy(proxies.NginxWithWatcher),

@@ -42,9 +42,11 @@ class Proxy:
 class HAProxy(Proxy):
     """The recipe of kith-dns(7). It takes the addresses from the additional section of SRV answers."""
     resolver = "kithd"
+    options = ""
 
     def start(self):
         backend = recipe("kith-dns.7", "HAProxy").replace("_web.", f"_{self.service}.")
+        backend = backend.replace("kith check", f"kith check {self.options}")
         self.shell.write("conf", f"""global
     maxconn 100
     nbthread 1
@@ -74,6 +76,10 @@ frontend in
 class HAProxyBehindUnbound(HAProxy):
     """unbound drops the additional section, so HAProxy resolves each target, and prefers IPv6."""
     resolver = "unbound"
+
+
+class HAProxyPreferringIPv4(HAProxyBehindUnbound):
+    options = "resolve-prefer ipv4"
 
 
 class Nginx(Proxy):

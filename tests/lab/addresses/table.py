@@ -307,10 +307,11 @@ def ipv4_lease_missing(setup):
 # ---- a resolver on h1 that also serves an IPv6-only neighbour
 
 
+SHARING = "haproxy-unbound haproxy-ipv4 haproxy tls"
 for way in "unbound", "dnsmasq":
-    row(f"haproxy-unbound haproxy tls v6-member-{way}", name=f"ipv4_server_shared_{way}", families="4",
+    row(SHARING, f"v6-member-{way}", name=f"ipv4_server_shared_{way}", families="4",
         may_fail="haproxy-unbound", reason=SHARED_RESOLVER)(ipv4_server)
-row("haproxy-unbound haproxy tls v6-member-unbound", name="ipv6_dropped_shared_unbound", families="4",
+row(SHARING, "v6-member-unbound", name="ipv6_dropped_shared_unbound", families="4",
     may_fail="haproxy-unbound tls", reason=SHARED_RESOLVER)(ipv6_dropped)
 
 
