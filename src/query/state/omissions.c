@@ -66,7 +66,8 @@ static void write_unbound(struct kith_writer *w, const struct kith_listed_offer 
 		 (int)s->id.len, (const char *)s->id.p, family, s->port);
 	write_entry(
 		w, e->offer.member, message, others,
-		"to overrule this, give the service each address: --addr, or address in kith.conf");
+		"to overrule this, give the service each address: --addr, or address in kith.conf; "
+		"its SRV target is then HEX.addr");
 }
 
 static void write_target(struct kith_writer *w, struct kith_directory *d,
