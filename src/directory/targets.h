@@ -3,7 +3,7 @@
  * directory/targets.h: a member's name as the target of SRV records.
  *
  * Certificates are issued for that name, so it stays the target when kithd chooses an instance's
- *addresses. The owner marks such addresses in the meta:
+ * addresses. The owner marks such addresses in the meta:
  *
  *	kith-at-host = "true"    registered without an address, or at that name
  *	kith-at-host = "false"   registered at another one, such as localhost

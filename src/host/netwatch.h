@@ -40,6 +40,8 @@ enum kith_served {
 enum kith_served kith_netwatch_serve(struct kith_netwatch *w, struct kith_addr a);
 /* See kith_routes_is_for_guests(). */
 bool kith_netwatch_is_for_guests(struct kith_netwatch *w, const struct kith_addr *a);
+/* See kith_routes_has_ipv6_only_guests(). */
+bool kith_netwatch_has_ipv6_only_guests(struct kith_netwatch *w);
 /* Sets kith_advertise_inputs.lacks_ipv4. */
 void kith_netwatch_lack_ipv4(struct kith_netwatch *w, bool lacks_ipv4);
 /* The seeds, the members or the local services changed. */
