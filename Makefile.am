@@ -41,10 +41,20 @@ dist-hook:
 AM_DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
 # The loader finds a library in /usr/local/lib only through its cache.
-install-exec-hook:
+install-exec-hook: install-kithd-link
 	@if [ -z '$(DESTDIR)' ] && [ -w /etc ] && grep -qsxF '$(libdir)' /etc/ld.so.conf.d/*.conf; then \
 		/sbin/ldconfig; \
 	fi
+
+# Any user may run kithd, but a Debian user's PATH lacks sbin. On some systems, sbin is bin.
+.PHONY: install-kithd-link uninstall-kithd-link
+install-kithd-link:
+	cd '$(DESTDIR)$(bindir)' && if [ ! -e kithd ] && [ -e '$(DESTDIR)$(sbindir)/kithd' ]; then \
+		if [ ../sbin/kithd -ef '$(DESTDIR)$(sbindir)/kithd' ]; then to=../sbin; else to='$(sbindir)'; fi; \
+		ln -sf "$$to/kithd" kithd; \
+	fi
+uninstall-kithd-link:
+	[ -e '$(DESTDIR)$(bindir)/kithd' ] || rm -f '$(DESTDIR)$(bindir)/kithd'
 
 # For contrib/lint.
 list-cppflags:

@@ -60,5 +60,5 @@ install-data-hook:
 		rm -f "$$link" && echo ".so man3/$$page" >"$$link" && chmod 644 "$$link" || exit 1; \
 	done
 
-uninstall-hook:
+uninstall-hook: uninstall-kithd-link
 	$(list_functions) | while read -r name page; do rm -f "$(DESTDIR)$(man3dir)/$$name.3" || exit 1; done
