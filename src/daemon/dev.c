@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/dev.h"
 #include "base/addr.h"
+#include "base/shell.h"
+#include "base/text.h"
 #include "files/authority.h"
 #include "host/clock.h"
 #include <dirent.h>
@@ -94,6 +96,8 @@ static void set_overrides(struct kith_dev *v, const struct kith_args *args)
 	snprintf(v->texts[count++], sizeof *v->texts, "network.listen=127.0.0.1:0");
 	snprintf(v->texts[count++], sizeof *v->texts, "log.format=text");
 	snprintf(v->texts[count++], sizeof *v->texts, "control.socket=%s/kithd.sock", v->dir);
+	if (v->has_token)
+		snprintf(v->texts[count++], sizeof *v->texts, "http.token-file=%s/token", v->dir);
 	if (kith_dns_is_built())
 		snprintf(v->texts[count++], sizeof *v->texts, "dns.listen=127.0.0.1:0");
 	if (kith_httpd_is_built())
@@ -118,14 +122,28 @@ static int make_config(struct kith_dev *v, struct kith_report *r)
 	return kith_file_exit_code(kith_file_write(v->config, 0, "", 0, r));
 }
 
+/* Consul's clients register over TCP, which the host's other users reach too. */
+static int make_token(const struct kith_dev *v, struct kith_report *r)
+{
+	uint8_t secret[16];
+	char text[2 * sizeof secret + 1], path[KITH_PATH_MAX];
+
+	kith_clock_entropy(secret, sizeof secret);
+	kith_hex_write(secret, sizeof secret, text);
+	return kith_file_exit_code(kith_file_write(in_dir(v, "token", path), 0, text, strlen(text), r));
+}
+
 int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args, struct kith_report *r)
 {
 	int code;
 
 	v->args = *args;
+	v->has_token = args->config == NULL && kith_httpd_is_built() && !sets(args, "http.token-file=");
 	code = make_directory(v, r);
 	if (code == 0 && args->config == NULL)
 		code = make_config(v, r);
+	if (code == 0 && v->has_token)
+		code = make_token(v, r);
 	if (code != 0)
 		return code;
 	set_overrides(v, args);
@@ -134,6 +152,24 @@ int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args, struct ki
 	if (args->state == NULL && !sets(args, "cluster.join-file="))
 		return found(v, r);
 	return 0;
+}
+
+/* KITH_VIA outranks KITH_SOCKET, and would send the commands to a real host. */
+static void print_exports(const struct kith_dev *v, const struct kith_daemon *d, FILE *out)
+{
+	char addr[KITH_ADDR_TEXT_MAX], word[KITH_SHELL_WORD_MAX];
+
+	fprintf(out, "  programs     export KITH_SOCKET=%s", kith_shell_word("", d->sockets.path, word));
+	if (d->http_sockets.local >= 0)
+		fputs(kith_shell_word(" KITH_HTTP_SOCKET=", d->http_sockets.path, word), out);
+	fputs(" KITH_VIA=", out);
+	if (d->http_sockets.tcp.count > 0) {
+		kith_addr_print(&d->http_sockets.tcp.all[0].addr, addr, sizeof addr);
+		fputs(kith_shell_word(" CONSUL_HTTP_ADDR=", addr, word), out);
+		if (v->has_token) /* the greeting may end up in a log */
+			fprintf(out, " CONSUL_HTTP_TOKEN=$(cat<%s/token)", kith_shell_word("", v->dir, word));
+	}
+	fputs("\n  a service    kith register web:8080\n", out);
 }
 
 static void greet(const struct kith_dev *v, const struct kith_daemon *d, FILE *out)
@@ -147,22 +183,21 @@ static void greet(const struct kith_dev *v, const struct kith_daemon *d, FILE *o
 		"  status       kith --socket %s status\n",
 		self.name, d->id.cluster, kith_addr_print(&self.addrs[0], addr, sizeof addr), v->dir,
 		d->sockets.path);
-	fprintf(out, "  programs     export KITH_SOCKET=%s", d->sockets.path);
-	if (d->http_sockets.local >= 0)
-		fprintf(out, " KITH_HTTP_SOCKET=%s", d->http_sockets.path);
-	fputc('\n', out);
+	print_exports(v, d, out);
 	if (access(in_dir(v, "dev.authority", path), R_OK) == 0)
 		fprintf(out,
 			"  add a host   kith admit dev-2 --authority %s --seed %s > dev-2.join\n"
-			"               kithd --dev -o cluster.join-file=dev-2.join\n",
+			"               kithd --dev -o cluster.join-file=dev-2.join\n"
+			"               Both run on this machine, because they listen on loopback.\n",
 			path, addr);
 	if (d->dns_listens.count > 0)
 		fprintf(out, "  DNS          dig @127.0.0.1 -p %u %s.node.%s\n", d->dns_listens.all[0].addr.port,
 			self.name, kith_conf_text(d->conf, KITH_OPTION_DNS_DOMAIN));
-	if (d->http_sockets.tcp.count > 0)
-		fprintf(out, "  HTTP         curl http://%s/kith/v1/status\n",
-			kith_addr_print(&d->http_sockets.tcp.all[0].addr, addr, sizeof addr));
-	fprintf(out, "  production   man kithd\n");
+	if (d->http_sockets.tcp.count > 0) {
+		kith_addr_print(&d->http_sockets.tcp.all[0].addr, addr, sizeof addr);
+		fprintf(out, "  HTTP         curl http://%s/kith/v1/status\n  page         http://%s/\n", addr, addr);
+	}
+	fprintf(out, "  production   see kith-quickstart(7)\n");
 	fflush(out);
 }
 

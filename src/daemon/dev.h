@@ -13,7 +13,8 @@
 struct kith_dev {
 	char dir[256];        /* made by us, to be removed; "" = none */
 	char config[KITH_PATH_MAX];
-	char texts[5][512];   /* of the overrides */
+	char texts[6][512];   /* of the overrides */
+	bool has_token;       /* in the file "token", for changes over HTTP */
 	struct kith_args args; /* the caller's with ours before them */
 	const struct kith_daemon *daemon;
 	ev_prepare turn; /* runs until the greeting */
