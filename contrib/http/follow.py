@@ -19,7 +19,8 @@ def call(method: str, path: str, body: object = None) -> http.client.HTTPRespons
     kithd = http.client.HTTPConnection("kith")
     kithd.sock = socket.socket(socket.AF_UNIX)
     kithd.sock.settimeout(45)  # three of kithd's heartbeats
-    kithd.sock.connect(SOCKET)
+    if error := kithd.sock.connect_ex(SOCKET):
+        raise OSError(f"{SOCKET}: {os.strerror(error)}; start kithd, or set KITH_HTTP_SOCKET")
     kithd.request(method, "/kith/v1" + path, json.dumps(body) if body else None)
     response = kithd.getresponse()
     if response.status != 200:

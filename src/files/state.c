@@ -19,7 +19,8 @@ static const struct kith_field fields[] = {{"identity", 1, 1, false, kith_field_
 static const char *cure(int error)
 {
 	if (error == ENOENT)
-		return "create its parent directory first";
+		return "a new host needs kith init NAME, or kith join FILE (a trial: kithd --dev); "
+		       "otherwise create its parent directory first";
 	if (error == EROFS)
 		return "kithd needs write access; choose another directory with --state";
 	if (kith_file_result_of(error) == KITH_FILE_FULL)

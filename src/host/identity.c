@@ -128,7 +128,7 @@ enum kith_file_result kith_identity_read(struct kith_idfile *id, const char *pat
 		kith_report_add(
 			r, path, 0,
 			"there is no identity file; install the one that kith admit printed: "
-			"kith join FILE (a new cluster: kith init NAME)");
+			"kith join FILE (a new cluster: kith init NAME; a trial: kithd --dev)");
 	if (result != KITH_FILE_OK)
 		return result;
 	if (id->has_ticket) {

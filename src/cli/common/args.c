@@ -93,7 +93,10 @@ static enum kith_exit unknown_flag(struct kith_cli *c, const struct table *t, co
 
 	snprintf(word, sizeof(word), "%.*s", (int)strcspn(text + 2, "="), text + 2);
 	guess = nearest(t, word);
-	if (guess != NULL)
+	if (strcmp(word, "check-exec") == 0 || strcmp(word, "check-script") == 0)
+		snprintf(hint, sizeof(hint), "only kith.conf can define a check that runs a command; "
+					     "see check.exec in kith.conf(5)");
+	else if (guess != NULL)
 		snprintf(hint, sizeof(hint), "did you mean --%s?", guess);
 	else
 		where_to_look(t, hint);

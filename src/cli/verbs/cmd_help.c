@@ -96,6 +96,7 @@ static void help_short(struct kith_cli *c)
 		if (t->main_count > 0)
 			print_topic(c, t, t->main_count);
 	fputs("\nexamples:\n"
+	      "  kithd --dev                                  try a member, without root\n"
 	      "  kith members                                 list the members\n"
 	      "  kith register web:80                         register a service\n"
 	      "  kith admit NAME --ssh root@NAME --days 3650  add a host\n"

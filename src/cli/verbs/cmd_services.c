@@ -167,6 +167,21 @@ static void say_withheld(struct kith_cli *c, struct kith_reply *r)
 		kith_cli_say(c, "kith: on this host, %s", kith_reply_word(r, reason, "?"));
 }
 
+/* Consul has these subcommands. Here they are filters, because a service may have such a name. */
+static void warn_of_subcommand(struct kith_cli *c, const struct kith_args *a, const struct kith_pages *p)
+{
+	static const char *const table[][2] = {{"deregister", "see kith help deregister"},
+					       {"register", "see kith help register"},
+					       {"list", "to list all: kith services"}};
+
+	if (a->operand_count == 0 || (a->operand_count == 1 && !kith_pages_are_empty(p, &listing)))
+		return;
+	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++)
+		if (strcmp(a->operands[0], table[i][0]) == 0)
+			kith_cli_say(c, "kith: '%s' was taken for a service's name, and nothing changed; %s",
+				     table[i][0], table[i][1]);
+}
+
 static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_args *a)
 {
 	struct kith_pages p = {.all = NULL};
@@ -184,6 +199,7 @@ static enum kith_exit kith_cmd_services(struct kith_cli *c, const struct kith_ar
 	if (got == KITH_EXIT_YES) {
 		kith_ask_warn(c, &p.all[0]);
 		say_withheld(c, &p.all[0]);
+		warn_of_subcommand(c, a, &p);
 	}
 	if (got == KITH_EXIT_YES && kith_pages_are_empty(&p, &listing)) {
 		kith_cli_say(c, kith_args_has(a, "all") || kith_args_has(a, "checkers")

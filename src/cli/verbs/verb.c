@@ -35,29 +35,50 @@ enum kith_exit kith_subcommand_find(struct kith_cli *c, const struct kith_verb *
 			     name, verb->name, verb->args);
 }
 
-/* What those who come from Serf or Consul type. */
-static const struct kith_verb *from_elsewhere(const struct kith_verb *const *verbs, const char *name)
-{
-	static const char *const table[][2] = {
-		{"catalog", "services"}, {"force-leave", "forget"}, {"info", "status"},
-		{"keygen", "key"},       {"keyring", "key"},        {"maint", "drain"},
-		{"monitor", "watch"},    {"reachability", "ping"},
-	};
+/* The verbs of Serf, Consul and other tools. `advice` is for those that no bare verb replaces. */
+static const struct foreign_verb {
+	const char *name, *verb, *advice;
+} foreign_verbs[] = {
+	{"agent", "start", "the daemon is the program kithd; to try it: kithd --dev"},
+	{"catalog", "services", NULL},
+	{"force-leave", "forget", NULL},
+	{"info", "status", NULL},
+	{"keygen", "key", NULL},
+	{"keyring", "key", NULL},
+	{"logs", "watch", "did you mean kith watch log?"},
+	{"maint", "drain", NULL},
+	{"monitor", "watch", NULL},
+	{"nodes", "members", NULL},
+	{"reachability", "ping", NULL},
+	{"remove", "deregister", "for a service, see kith help deregister; for a host, see kith help revoke"},
+	{"stop", "leave", NULL},
+	{"unregister", "deregister", NULL},
+	{"validate", "config", "did you mean kith config check?"},
+	{NULL, NULL, NULL},
+};
 
-	for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++)
-		if (strcmp(table[i][0], name) == 0)
-			return kith_verb_find(verbs, table[i][1]);
-	return NULL;
+static const struct foreign_verb *find_foreign(const char *name)
+{
+	const struct foreign_verb *row = foreign_verbs;
+
+	while (row->name != NULL && strcmp(row->name, name) != 0)
+		row++;
+	return row;
+}
+
+const char *kith_verb_advice(const char *name)
+{
+	return find_foreign(name)->advice;
 }
 
 const struct kith_verb *kith_verb_guess(const struct kith_verb *const *verbs, const char *name)
 {
-	const struct kith_verb *known = from_elsewhere(verbs, name);
+	const char *known = find_foreign(name)->verb;
 	const char *best = NULL;
 	size_t distance = 0;
 
 	if (known != NULL)
-		return known;
+		return kith_verb_find(verbs, known);
 	for (size_t i = 0; verbs[i] != NULL; i++)
 		best = kith_suggest(name, verbs[i]->name, best, &distance);
 	return best != NULL ? kith_verb_find(verbs, best) : NULL;

@@ -118,5 +118,7 @@ enum kith_exit kith_subcommand_find(struct kith_cli *c, const struct kith_verb *
 				    const struct kith_subcommand **found);
 /* The verb that was probably meant, or NULL. */
 const struct kith_verb *kith_verb_guess(const struct kith_verb *const *verbs, const char *name);
+/* Returns a hint for an unknown verb if the guess alone would mislead, and otherwise NULL. */
+const char *kith_verb_advice(const char *name);
 
 #endif

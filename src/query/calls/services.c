@@ -186,6 +186,7 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 {
 	const bool is_external =
 		!d->is_at_host && kith_offers_address_right(s->host.offers, d) == KITH_ADDRESSES_EXTERNAL;
+	const bool lacks_name = !is_external || !kith_offers_allows_name(s->host.offers, d);
 	struct kith_member self;
 	struct kith_text t, m;
 
@@ -207,9 +208,10 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
 				  "which a new ticket would not");
 	kith_text_init(&m, out->message, sizeof(out->message));
-	kith_text_str(&m, "the certificate of this host does not allow the service ");
+	kith_text_str(&m, "the certificate of this host does not allow ");
+	kith_text_str(&m, lacks_name ? "the service " : "an external address for ");
 	kith_text_str(&m, d->name);
-	kith_text_str(&m, is_external ? " or an external address" : "");
+	kith_text_str(&m, is_external && lacks_name ? " or an external address" : "");
 }
 
 static void refuse_right(struct kith_request *r, const struct kith_definition *d)

@@ -140,6 +140,15 @@ static void fail(struct kith_http_call *c, unsigned status, const char *code, co
 		kith_http_say(c, status, message);
 }
 
+static void refuse_path(struct kith_http_call *c)
+{
+	const bool is_consuls_page =
+		c->request.segment_count > 0 && kith_bytes_are(c->request.segments[0], "ui");
+
+	fail(c, 404, "unknown_call", is_consuls_page ? "kith's status page is at /" : "unknown path",
+	     "GET /kith/v1/openapi.json lists all routes");
+}
+
 static void refuse_method(struct kith_http_call *c, const char *method, unsigned allowed)
 {
 	char list[64], text[64];
@@ -219,7 +228,7 @@ static bool admit(struct kith_http_call *c, const struct kith_http_asked *asked)
 		     "send Authorization: Bearer TOKEN, or list the client in http.monitor or "
 		     "network.local");
 	else if (!find_named_route(c, &allowed) && allowed == 0)
-		fail(c, 404, "unknown_call", "unknown path", "GET /kith/v1/openapi.json lists all routes");
+		refuse_path(c);
 	else if (c->route == NULL)
 		refuse_method(c, asked->method, allowed);
 	else if (asked->access != KITH_ACCESS_FULL && !admit_application(c))

@@ -86,6 +86,8 @@ static void guesses(void **state)
 		{"stat", "stats"}, {"jion", "join"}, {"admin", "admit"}, {"hlep", "help"},
 		{"x", NULL}, {"frobnicate", NULL}, {"how", NULL},
 		{"force-leave", "forget"}, {"maint", "drain"}, /* Serf's, Consul's */
+		{"unregister", "deregister"}, {"remove", "deregister"}, {"nodes", "members"},
+		{"logs", "watch"}, {"stop", "leave"}, {"validate", "config"},
 	};
 
 	(void)state;
