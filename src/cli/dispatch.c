@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/dispatch.h"
 
+#include "cli/host/init_system.h"
 #include "cli/host/ssh.h"
 #include "cli/rpc/define.h"
 #include "client/exchange.h"
@@ -65,10 +66,14 @@ static enum kith_exit apply(struct kith_cli *c, const struct kith_args *a)
 static enum kith_exit unknown_verb(struct kith_cli *c, const char *name)
 {
 	const struct kith_verb *guess = kith_verb_guess(c->verbs, name);
-	char hint[64];
+	const char *advice = kith_verb_advice(name);
+	char hint[160];
 
-	snprintf(hint, sizeof(hint), guess != NULL ? "did you mean kith %s?" : "%s",
-		 guess != NULL ? guess->name : "kith help lists the verbs");
+	if (advice == NULL && guess != NULL)
+		snprintf(hint, sizeof(hint), "did you mean kith %s?", guess->name);
+	else
+		snprintf(hint, sizeof(hint), "%s",
+			 advice != NULL ? advice : "kith help lists the verbs");
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint, "unknown verb '%s'", name);
 }
 
@@ -223,6 +228,8 @@ int kith_cli_run(int argc, char **argv, FILE *out, FILE *err)
 	enum kith_exit got = run(&c, argc, argv);
 
 	kith_cli_report(&c);
+	if (!c.json && c.failure.exit != KITH_EXIT_YES)
+		kith_init_system_amend(&c, err, 6, c.failure.hint);
 	if (fflush(out) == 0 && !ferror(out))
 		return (int)got;
 	fprintf(err, "kith: cannot write the output: %s\n", strerror(errno));

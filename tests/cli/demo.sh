@@ -27,6 +27,7 @@ else
 fi
 check "step 4" grep -q '^ 4 b killed with SIGKILL  *a and c agree: it failed, and web is gone  *([0-9.]*s)$' "$tmp/out"
 check "step 5" grep -q '^ 5 why?' "$tmp/out"
+check "no line without a path wraps" test -z "$(grep -v / "$tmp/out" | grep '.\{81\}')"
 check "why b" says "b is failed since"
 check "the rights" says "rights        event, query, service (*)"
 check "the verdict" says "verdict       its host is up, but kithd is not"

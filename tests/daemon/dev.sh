@@ -16,6 +16,18 @@ look=$(sed -n 's/^  status *kith --socket \([^ ]*\) status/\1/p' "$tmp/one.out")
 check "the command that it prints works" "$kith" --socket "$look" status
 exports=$(sed -n 's/^  programs *//p' "$tmp/one.out")
 check "its export line points programs at it" sh -c "$exports && '$kith' members | grep -q dev-1"
+check "and clears KITH_VIA" env KITH_VIA=ops@web-1 sh -c "$exports"' && test -z "$KITH_VIA"'
+advises() { # TEXT ARGUMENT...
+	text=$1
+	shift
+	"$kith" --socket "$look" "$@" 2>&1 | grep -qF -- "$text"
+}
+check "a service registers" "$kith" --socket "$look" register web:8080
+check "Consul's subcommand is named as a filter" advises "kith help deregister" services deregister web
+check "and so is list" advises "to list all" services list
+check "a refusal blames only the address" advises "allow an external address" register x --addr 192.0.2.1
+check "a command check points to kith.conf" advises "check.exec in kith.conf" register x --check-exec true
+check "kith agent points to --dev" advises "kithd --dev" agent
 if "$kithd" -VV | grep -q '^no DNS'; then
 	skip "so does the one for names" "by design: this kithd is built without DNS"
 elif has_tools "so does the one for names" dig; then
@@ -33,6 +45,14 @@ elif has_tools "and the one for HTTP" curl; then
 	check "and the one for HTTP" asked
 	check "the export line names the HTTP socket" \
 		sh -c "$exports"' && curl -sf --unix-socket "$KITH_HTTP_SOCKET" http://kith/kith/v1/version'
+	register='curl -sfX PUT -d "{\"Name\": \"db\"}" "$CONSUL_HTTP_ADDR/v1/agent/service/register"'
+	check "a Consul client registers with it" \
+		sh -c "$exports && $register -H \"X-Consul-Token: \$CONSUL_HTTP_TOKEN\""
+	check "another user's client does not" sh -c "$exports && ! $register"
+	check "the greeting hides the token" test "$(grep -cFf "$dir/token" "$tmp/one.out")" = 0
+	page=$(sed -n 's/^  page *//p' "$tmp/one.out")
+	check "the status page opens" sh -c "curl -sf $page | grep -q dev-1"
+	check "Consul's path points to it" sh -c "curl -s ${page}ui/ | grep -q 'page is at /'"
 fi
 admit=$(sed -n 's/^  add a host *kith \(admit .*\) > dev-2.join/\1/p' "$tmp/one.out")
 # shellcheck disable=SC2086 # its words are the arguments

@@ -54,6 +54,8 @@ ELSEWHERE = {
                      "kith renew --quiet --install -", "kith members >/dev/null 2>", "kith status >",
                      "kith join --quiet --first -", "kith wait ready --quiet --for $limit"),
                     ("tests/lab/case_ssh.py", "{OLDER} kith admit")),
+    **dict.fromkeys(("kith admit NAME%s --days 3650", "kith start -"),
+                    ("tests/lab/case_user.py", 'printed(created, "each other host")')),
     "kith authority seeds ADDR": ("tests/lab/case_ssh.py", "kith authority seeds {lab"),
     "kith key rotate": ("tests/daemon/rotation.py", '"key", "rotate"'),
     "kith key rotate --grace 0": ("tests/daemon/rotation.py", '"--grace", "0"'),
@@ -393,6 +395,9 @@ def development(first):
     until(lambda: "production" in one.log.read_text() and "node.started" in one.log.read_text())
     out = one.log.read_text()
     status = suggested(out, "kith --socket")
+    succeeded.append("kithd --dev")
+    one.env["KITH_SOCKET"] = re.search(r"KITH_SOCKET=(\S+)", out)[1]
+    one.follow(out, "kith register")
     one.follow(out, "kith admit")
     two.spawn(suggested(out, "kithd --dev"))
     until(lambda: "2 alive" in one.run(status, (0, 1)))

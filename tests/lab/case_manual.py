@@ -259,7 +259,9 @@ class Replay:
 
 def replays():
     for page in PAGES:
-        if (commands := examples.displayed(page)) or page.name in SETUP:
+        # case_user.py runs the commands of laptop, as an ordinary user.
+        commands = [(host, command) for host, command in examples.displayed(page) if host != "laptop"]
+        if commands or page.name in SETUP:
             yield Replay(page.name, SETUP.get(page.name, CLUSTER), commands)
         for number, command in enumerate(examples.quoted(page), 1):
             setup = [] if look_up(SKIP, command) else look_up(QUOTED_SETUP, command, CLUSTER)

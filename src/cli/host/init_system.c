@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/host/init_system.h"
 
+#include "cli/host/place.h"
 #include "cli/host/spawn.h"
 
+#include <string.h>
 #include <unistd.h>
 
 static const struct kith_init_system systemd = {
@@ -31,6 +33,21 @@ const struct kith_init_system *kith_init_system(void)
 bool kith_init_system_runs(void)
 {
 	return access(kith_init_system()->marker, F_OK) == 0;
+}
+
+const char *kith_init_system_start(const struct kith_cli *c)
+{
+	return kith_place_is_users_member(c) ? "kithd &" : kith_init_system()->start;
+}
+
+void kith_init_system_amend(const struct kith_cli *c, FILE *out, int indent, const char *hint)
+{
+	if (strstr(hint, "systemctl ") != NULL && kith_place_is_users_member(c))
+		fprintf(out, "%*sa user's own member stops on SIGTERM, and starts with: kithd &\n",
+			indent, "");
+	if (strstr(hint, "journalctl ") != NULL && kith_place_is_users_member(c))
+		fprintf(out, "%*sa user's own member logs to the terminal that started it\n",
+			indent, "");
 }
 
 bool kith_init_system_renews(void)

@@ -3,7 +3,7 @@
 #ifndef KITH_CLI_INIT_SYSTEM_H
 #define KITH_CLI_INIT_SYSTEM_H
 
-#include <stdbool.h>
+#include "cli/common/cli.h"
 
 /* Each command is for sh, and serves as a hint too. */
 struct kith_init_system {
@@ -17,6 +17,11 @@ struct kith_init_system {
 /* Returns the running init system, or systemd if kith knows none. */
 const struct kith_init_system *kith_init_system(void);
 bool kith_init_system_runs(void);
+/* Returns the command that starts the addressed member. No init system knows a user's own. */
+const char *kith_init_system_start(const struct kith_cli *c);
+/* Follows a printed hint that names systemd's commands with their equivalents for a user's member.
+ */
+void kith_init_system_amend(const struct kith_cli *c, FILE *out, int indent, const char *hint);
 /* Returns true if kith-renew.timer is installed under a running systemd. */
 bool kith_init_system_renews(void);
 /* Runs a command, and returns true if it succeeds. Its output goes to standard error. */

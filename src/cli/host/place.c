@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <libgen.h>
 #include <netinet/in.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -134,9 +135,16 @@ const char *kith_place_self(const struct kith_cli *c, char out[KITH_PLACE_MAX])
 	return out;
 }
 
+/* Monitoring may look for sbin/kithd in the list of processes. */
+static bool is_link_to_sbin(const char *path)
+{
+	char target[32] = "";
+
+	return readlink(path, target, sizeof(target) - 1) > 0 && strcmp(target, "../sbin/kithd") == 0;
+}
+
 bool kith_place_kithd(const struct kith_cli *c, char out[KITH_PLACE_MAX])
 {
-	static const char *const beside[] = {"/kithd", "/../sbin/kithd"};
 	const char *given = getenv("KITHD");
 	char self[KITH_PLACE_MAX];
 	char *slash;
@@ -151,11 +159,38 @@ bool kith_place_kithd(const struct kith_cli *c, char out[KITH_PLACE_MAX])
 	slash = strrchr(self, '/');
 	if (slash != NULL && strcmp(slash, "/.libs") == 0)
 		*slash = '\0';
-	for (size_t i = 0; i < sizeof(beside) / sizeof(*beside); i++)
-		if (join(out, KITH_PLACE_MAX, self, beside[i]) && is_program(out))
-			return true;
+	if (join(out, KITH_PLACE_MAX, self, "/kithd") && is_program(out) && !is_link_to_sbin(out))
+		return true;
+	if (join(out, KITH_PLACE_MAX, self, "/../sbin/kithd") && is_program(out))
+		return true;
 	return search_path(out) || (join(out, KITH_PLACE_MAX, KITH_SBIN_DIR, "/kithd") &&
 				    is_program(out));
+}
+
+const char *kith_place_missing_path(const struct kith_cli *c, char out[KITH_SHELL_WORD_MAX])
+{
+	char program[KITH_PLACE_MAX], *dir;
+	const char *word;
+
+	if (search_path(program) || !kith_place_kithd(c, program))
+		return NULL;
+	dir = realpath(dirname(program), NULL);
+	word = dir != NULL ? kith_shell_word("", dir, out) : NULL;
+	free(dir);
+	return word;
+}
+
+bool kith_place_is_users_member(const struct kith_cli *c)
+{
+	const struct kith_default_socket *s = &c->default_socket;
+	char state[KITH_PLACE_MAX], path[KITH_PLACE_MAX];
+
+	if (c->via != NULL || c->socket != s->path || s->own[0] == '\0')
+		return false;
+	if (s->is_found)
+		return strcmp(s->path, s->own) == 0;
+	return kith_place_state(NULL, state) && join(path, sizeof(path), state, "/" KITH_STATE_JOIN) &&
+	       access(path, F_OK) == 0;
 }
 
 void kith_place_host_name(char *out, size_t size)

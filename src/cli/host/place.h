@@ -6,6 +6,7 @@
 #ifndef KITH_CLI_PLACE_H
 #define KITH_CLI_PLACE_H
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/common/cli.h"
 #include "files/idfile.h"
@@ -27,6 +28,10 @@ bool kith_place_is_system(const char *state);
 const char *kith_place_self(const struct kith_cli *c, char out[KITH_PLACE_MAX]);
 /* kithd: KITHD in the environment, beside this program, in the build tree, in ../sbin, or in PATH. */
 KITH_MUST_USE bool kith_place_kithd(const struct kith_cli *c, char out[KITH_PLACE_MAX]);
+/* Returns kithd's directory as a shell word if a shell would not find kithd, and otherwise NULL. */
+const char *kith_place_missing_path(const struct kith_cli *c, char out[KITH_SHELL_WORD_MAX]);
+/* Returns whether the command addresses a member in the user's own default directories. */
+bool kith_place_is_users_member(const struct kith_cli *c);
 /* The host's name up to the first dot, in lower case, as far as a member's name may be so; "" if
  * nothing is left. */
 void kith_place_host_name(char *out, size_t size);

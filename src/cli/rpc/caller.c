@@ -154,6 +154,10 @@ static enum kith_exit unreachable(struct kith_caller *k)
 				     "then install the file here, and start kithd: kith join FILE",
 				     "cannot reach kithd: this host's certificate has expired, or its "
 				     "clock is wrong");
+	if (kith_place_is_users_member(k->cli))
+		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
+				     "start it with: kithd &\nor name another socket with --socket PATH",
+				     "cannot reach kithd at %s: %s", k->cli->default_socket.own, reason);
 	if (has_authority_file(k->cli))
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
 				     "this command needs the kithd of any member\n"
@@ -164,7 +168,7 @@ static enum kith_exit unreachable(struct kith_caller *k)
 		return kith_cli_fail(k->cli, KITH_EXIT_UNREACHABLE, "daemon_down",
 				     "create a cluster: kith init NAME\n"
 				     "or join one: kith join FILE\n"
-				     "then: systemctl start kithd\n"
+				     "or try a temporary member: kithd --dev\n"
 				     "or name another socket with --socket PATH",
 				     "cannot reach kithd at %s: this host has no identity yet", socket);
 	snprintf(hint, sizeof(hint),

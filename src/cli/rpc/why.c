@@ -2,6 +2,7 @@
 #include "cli/rpc/why.h"
 
 #include "base/text.h"
+#include "cli/host/init_system.h"
 #include "cli/rpc/ask.h"
 
 #include <string.h>
@@ -84,10 +85,14 @@ static void print_entry(struct kith_cli *c, struct kith_reply *r, struct kith_va
 	uint64_t need = kith_reply_uint(entry, "need", 0);
 	const uint64_t evidence = kith_reply_uint(entry, "evidence", 0);
 	struct kith_text t;
+	char *path;
 
 	kith_text_init(&t, line, sizeof(line));
 	describe(&t, r, entry);
 	kith_clean(line, clean, sizeof(clean));
+	path = *indent != '\0' ? strstr(clean, ": ") : NULL;
+	if (path != NULL)
+		path[1] = '\0';
 	fprintf(c->out, "%s  %s  %s", indent,
 		clock_text(c, kith_reply_text(r, entry, "at", "?"), when), clean);
 	if (need > 0)
@@ -98,6 +103,8 @@ static void print_entry(struct kith_cli *c, struct kith_reply *r, struct kith_va
 	if (c->verbose)
 		fprintf(c->out, "  incarnation %s", kith_ask_incarnation(entry, incarnation));
 	fputc('\n', c->out);
+	if (path != NULL)
+		fprintf(c->out, "%s%18s%s\n", indent, "", path + 2);
 }
 
 /* "event, query, service (web db-*)". An older kithd sends no patterns. */
@@ -159,9 +166,10 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	print_rights(c, r, member, indent);
 	fprintf(c->out, "%s  verdict       %s\n", indent,
 		kith_clean(kith_reply_text(r, r->root, "message", "?"), clean, sizeof(clean)));
-	if (*hint != '\0')
-		fprintf(c->out, "%s  next          %s\n", indent,
-			kith_clean(hint, clean, sizeof(clean)));
+	if (*hint != '\0' && *indent == '\0') {
+		fprintf(c->out, "  next          %s\n", kith_clean(hint, clean, sizeof(clean)));
+		kith_init_system_amend(c, c->out, 16, hint);
+	}
 	walk = kith_value_walk(kith_reply_get(r->root, "namesakes"));
 	while (kith_value_next(&walk, &entry))
 		fprintf(c->out, "%s  same name     another member, %s%s: kith why %s\n", indent,

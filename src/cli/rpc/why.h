@@ -6,7 +6,8 @@
 #include "cli/common/cli.h"
 #include "client/reply.h"
 
-/* Prints a reply to kith.why, each line after `indent`. */
+/* Prints a reply to kith.why, each line after `indent`. An indented reply is a quotation: it has
+ * short lines, and no next step. */
 void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent);
 
 #endif

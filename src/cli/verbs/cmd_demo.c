@@ -9,6 +9,7 @@
 #include "cli/rpc/why.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,7 +21,7 @@ enum {
 	MEET_MS = 60000,
 	FAIL_MS = 60000,   /* a crash is agreed upon within some seconds */
 	VICTIM = 1,        /* b: a is everybody's seed */
-	TEXT_COLUMN = 40
+	TEXT_COLUMNS = 64  /* of a step and its result */
 };
 
 static const struct kith_flag kith_demo_flags[] = {
@@ -63,8 +64,8 @@ static void step(struct demo *d, const char *what, const char *result)
 
 	d->step++;
 	if (!d->cli->json) {
-		fprintf(d->cli->out, "%2u %-*s  %-*s  (%.1fs)\n", d->step, TEXT_COLUMN, what,
-			TEXT_COLUMN, result, s);
+		fprintf(d->cli->out, "%2u %s  %*s  (%.1fs)\n", d->step, what,
+			TEXT_COLUMNS - (int)strlen(what), result, s);
 		fflush(d->cli->out);
 		return;
 	}
@@ -268,7 +269,7 @@ static enum kith_exit explain(struct demo *d)
 		kith_write_key(&d->json.w, "why");
 		kith_write_value(&d->json.w, r.root);
 	} else {
-		fprintf(c->out, "%2u why?%*s  %s\n", ++d->step, TEXT_COLUMN - 4, "", command);
+		fprintf(c->out, "%2u why?  %s\n", ++d->step, command);
 		kith_why_print(c, &r, "     ");
 		fflush(c->out);
 	}
@@ -276,16 +277,30 @@ static enum kith_exit explain(struct demo *d)
 	return KITH_EXIT_YES;
 }
 
+/* A build below the source tree has no installed manual. */
+static void print_manual(struct kith_cli *c)
+{
+	char self[KITH_PLACE_MAX], page[KITH_PLACE_MAX + 32], word[KITH_SHELL_WORD_MAX];
+
+	kith_place_self(c, self);
+	snprintf(page, sizeof(page), "%s/man/kith-quickstart.7", dirname(dirname(self)));
+	fprintf(c->out, "Real hosts:  man %s\n",
+		access(page, R_OK) == 0 ? kith_shell_word("-l ", page, word) : "kith-quickstart");
+}
+
 /* Until Ctrl-C. */
 static void keep(struct demo *d)
 {
 	struct timespec pause = {.tv_nsec = 200000000};
+	char dir[KITH_SHELL_WORD_MAX];
 	struct kith_cli *c = d->cli;
 
-	fprintf(c->out, "Leave it running and try:  kith --socket %s status    (or members, or services)\n",
-		d->cluster.nodes[0].socket);
-	fprintf(c->out, "Stop:                      Ctrl-C (removes %s)\n", d->cluster.dir);
-	fputs("Set up two real hosts:     man kith-quickstart\n", c->out);
+	fputs("Leave it running, and try status, members or services in another terminal:\n", c->out);
+	if (kith_place_missing_path(c, dir) != NULL)
+		fprintf(c->out, "     export PATH=%s:$PATH\n", dir);
+	fprintf(c->out, "     kith --socket %s status\n", d->cluster.nodes[0].socket);
+	print_manual(c);
+	fprintf(c->out, "Stop:        Ctrl-C (removes %s)\n", d->cluster.dir);
 	fflush(c->out);
 	while (!interrupted)
 		nanosleep(&pause, NULL);

@@ -164,6 +164,7 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	char key_text[KITH_KEY_TEXT_LEN + 1];
 	uint8_t key[KITH_KEY_LEN];
 	struct kith_answer an;
+	const char *flag;
 
 	if (kith_admit_public_key(c, f, key) != KITH_EXIT_YES)
 		return c->failure.exit;
@@ -209,10 +210,15 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 		kith_cli_say(c,
 			     "  found no address for this host; give one with: kith admit NAME --seed ADDR");
 	if (m != NULL)
-		kith_cli_say(c, "Next: %s", start);
-	kith_cli_say(c, "%s: kith admit NAME%s --ssh root@NAME --days 3650",
-		     m != NULL ? "then for each other host" : "Next, for each host, starting with a seed",
-		     kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word));
+		kith_install_say_next(c, start);
+	flag = kith_shell_word(" --authority ", kith_admit_is_default(path) ? NULL : path, word);
+	if (m != NULL && kith_place_is_users_member(c))
+		kith_cli_say(c, "then for each other host: "
+				"kith admit NAME%s --days 3650 | ssh NAME kith start -", flag);
+	else
+		kith_cli_say(c, "%s: kith admit NAME%s --ssh root@NAME --days 3650",
+			     m != NULL ? "then for each other host" : "Next, for each host, starting with a seed",
+			     flag);
 	kith_cli_say(c, "Such a certificate lasts ten years, so revoke a host when you discard it.");
 	if (m != NULL && m->days == KITH_ADMIT_DAYS_ANY)
 		kith_cli_say(c, "This host's lasts about a year. Once kithd runs: kith renew --all --days 3650");

@@ -132,7 +132,7 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			     "member's address");
 	if (strcmp(path, "-") != 0)
 		kith_cli_say(c, "  %s is no longer needed: remove it", path);
-	kith_cli_say(c, "Next: %s", start);
+	kith_install_say_next(c, start);
 	return KITH_EXIT_YES;
 }
 

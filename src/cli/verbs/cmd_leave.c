@@ -218,7 +218,7 @@ static enum kith_exit undo(struct kith_cli *c, const struct kith_install *in)
 		return got;
 	if (has_left)
 		kith_cli_say(c, "kithd can start again\nTo rejoin, start it; for example: %s",
-			     kith_init_system()->start);
+			     kith_init_system_start(c));
 	else
 		kith_cli_say(c, "this host has not left permanently; nothing changed");
 	return print_json(c, in, NULL, false);
@@ -260,8 +260,10 @@ static enum kith_exit kith_cmd_leave(struct kith_cli *c, const struct kith_args 
 	got = kith_change_call(c, "kith.leave", NULL, &r);
 	if (got == KITH_EXIT_YES) {
 		report_leave(c, &r);
-		kith_cli_say(c, "To rejoin: %s", kith_init_system()->start);
-		kith_cli_say(c, "A reboot rejoins too. To prevent that: kith leave --permanent");
+		kith_cli_say(c, "To rejoin: %s", kith_init_system_start(c));
+		if (!kith_place_is_users_member(c))
+			kith_cli_say(
+				c, "A reboot rejoins too. To prevent that: kith leave --permanent");
 	}
 	kith_reply_fini(&r);
 	return got;

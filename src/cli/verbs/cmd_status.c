@@ -3,6 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "base/text.h"
+#include "cli/host/init_system.h"
 #include "cli/rpc/ask.h"
 #include "cli/rpc/fleet.h"
 
@@ -182,6 +183,7 @@ static void print_problems(struct kith_cli *c, struct kith_reply *r)
 				(int)(kith_text_width(message) < 36 ? 36 - kith_text_width(message) : 0),
 				"", kith_clean(hint, clean, sizeof(clean)));
 		fputc('\n', c->out);
+		kith_init_system_amend(c, c->out, 4, hint);
 	}
 }
 

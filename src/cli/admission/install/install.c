@@ -332,6 +332,15 @@ const char *kith_install_start(const struct kith_install *in, char *out, size_t 
 	return out;
 }
 
+void kith_install_say_next(struct kith_cli *c, const char *start)
+{
+	char dir[KITH_SHELL_WORD_MAX];
+
+	if (strcmp(start, kith_init_system()->enable) != 0 && kith_place_missing_path(c, dir) != NULL)
+		kith_cli_say(c, "Your PATH lacks kithd, so first: export PATH=%s:$PATH", dir);
+	kith_cli_say(c, "Next: %s", start);
+}
+
 void kith_install_say(const struct kith_install *in, struct kith_cli *c)
 {
 	if (in->config_path[0] != '\0')

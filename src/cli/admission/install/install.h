@@ -40,5 +40,7 @@ enum kith_exit kith_install_file(struct kith_install *in, struct kith_cli *c,
 void kith_install_say(const struct kith_install *in, struct kith_cli *c);
 /* The command that starts kithd here, into out. Returns out. */
 const char *kith_install_start(const struct kith_install *in, char *out, size_t size);
+/* Prints that command as the next step. */
+void kith_install_say_next(struct kith_cli *c, const char *start);
 
 #endif
