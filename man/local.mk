@@ -21,6 +21,7 @@ dist_man_MANS += \
 	%D%/kith-intro.7 \
 	%D%/kith-metrics.7 \
 	%D%/kith-operations.7 \
+	%D%/kith-peers.7 \
 	%D%/kith-protocol.7 \
 	%D%/kith-quickstart.7 \
 	%D%/kith-recovery.7 \

@@ -22,6 +22,7 @@
 struct kith_name_group {
 	struct kith_ranked link;
 	uint32_t users, len;
+	uint32_t assigned_users;	    /* of a zone: the members with `has_assigned_zone` */
 	uint64_t member_index, offer_index; /* of the last change under this name */
 	uint64_t floor_index;		    /* of feed.c: its last change under a floor */
 	struct kith_link in_queue;	    /* of kith_routing */
@@ -44,7 +45,8 @@ struct kith_tenure {
 	kith_us named;	 /* when this host first listed it under this name */
 	uint32_t place;	 /* 0, or behind the members that this host knew by this name before */
 	bool is_of_ticket, is_restored;
-	bool is_replaced; /* its host has come back as another member */
+	bool has_assigned_zone; /* an authority named it, in the certificate or in the ticket */
+	bool is_replaced;	/* its host has come back as another member */
 };
 
 struct kith_listed_member {

@@ -127,6 +127,7 @@ static void vacate_name(struct kith_directory *d, struct kith_listed_member *e)
 
 static void link_entry(struct kith_directory *d, struct kith_listed_member *e)
 {
+	e->zone->assigned_users += e->tenure.has_assigned_zone;
 	kith_ranked_add(&d->sets.by_name, order_by_name, &e->member, &e->by_name);
 	for (uint8_t i = 0; i < e->member.addr_count; i++) {
 		struct kith_listed_address *a = &e->addresses[i];
@@ -140,6 +141,7 @@ static void link_entry(struct kith_directory *d, struct kith_listed_member *e)
 
 static void unlink_entry(struct kith_directory *d, struct kith_listed_member *e)
 {
+	e->zone->assigned_users -= e->tenure.has_assigned_zone;
 	kith_ranked_remove(&d->sets.by_name, order_by_name, &e->member);
 	for (uint8_t i = 0; i < e->member.addr_count; i++)
 		kith_ranked_remove(&d->sets.by_address, order_by_address, &e->addresses[i]);

@@ -88,6 +88,10 @@ void kith_tenure_update(struct kith_directory *d, struct kith_listed_member *e,
 	t->serial = kith_tenure_serial(&e->member);
 	if (has_new_issuer)
 		t->is_of_ticket = kith_signer_is_ticket(d->node, e->member.issuer);
+	if (has_new_issuer || old->zone != e->zone)
+		t->has_assigned_zone =
+			!t->is_of_ticket ||
+			kith_signer_is_for_zone(d->node, e->member.issuer, e->member.zone);
 	if (!t->is_of_ticket && (has_new_issuer || old->name != e->name))
 		kith_admitted_add(&d->admitted, d->alloc, kith_bytes_of(e->member.name),
 				  &e->member.mid);

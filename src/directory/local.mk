@@ -39,6 +39,8 @@ libkith_directory_la_SOURCES = \
 	%D%/meta.h \
 	%D%/near.c \
 	%D%/near.h \
+	%D%/peers.c \
+	%D%/peers.h \
 	%D%/ranked.c \
 	%D%/ranked.h \
 	%D%/review.c \

@@ -39,6 +39,17 @@ bool kith_signer_is_retired(const struct kith_node *node, const uint8_t signer[1
 	return is_known;
 }
 
+bool kith_signer_is_for_zone(const struct kith_node *node, const uint8_t signer[16],
+			     const char *zone)
+{
+	struct kith_authority a;
+
+	for (uint32_t cursor = 0; zone[0] != '\0' && next_delegation(node, signer, &cursor, &a);)
+		if (strcmp(a.scope.zone, zone) == 0)
+			return true;
+	return false;
+}
+
 /* Replaces the id with that of its only parent. Of two parents, one may have adopted the key. */
 static bool ascend(const struct kith_node *node, uint8_t *id)
 {

@@ -23,6 +23,9 @@ static inline bool kith_signer_is_ticket(const struct kith_node *node, const uin
 bool kith_signer_is_known_ticket(const struct kith_node *node, const uint8_t signer[16]);
 /* Returns whether the key is known, and retired on every path. An expired key becomes unknown. */
 bool kith_signer_is_retired(const struct kith_node *node, const uint8_t signer[16]);
+/* Returns whether a delegation limits the key to this zone. */
+bool kith_signer_is_for_zone(const struct kith_node *node, const uint8_t signer[16],
+			     const char *zone);
 /* Returns whether `signer` is `principal`, or its renewer, or a ticket of that pool. */
 bool kith_signer_acts_for(const struct kith_node *node, const uint8_t signer[16],
 			  const uint8_t principal[16]);

@@ -42,6 +42,7 @@ ci_scripts += \
 	%D%/http_access.sh \
 	%D%/senders.sh \
 	%D%/former_names.sh \
+	%D%/peers.sh \
 	%D%/authority_state.py \
 	%D%/credentials.py \
 	%D%/rotation.py \

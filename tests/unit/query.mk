@@ -121,12 +121,14 @@ if HAVE_DNS
 unit_tests += \
 	%D%/query/front/dns/test_query_dns \
 	%D%/query/front/dns/test_query_dns_memo \
-	%D%/query/front/dns/test_query_dns_message
+	%D%/query/front/dns/test_query_dns_message \
+	%D%/query/front/dns/test_query_dns_peers
 
 dns_ldadd = libkith_dnsclient.la $(dns_libs) $(query_ldadd)
 tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_memo_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
+tests_unit_query_front_dns_test_query_dns_peers_LDADD = $(dns_ldadd)
 
 endif
 

@@ -27,9 +27,10 @@ static const struct {
 	enum relation relation;
 } relations[] = {{">=", AT_LEAST}, {"<=", AT_MOST}, {"==", EQUAL}, {"=", EQUAL}, {">", MORE}, {"<", LESS}};
 
-/* "ready", "members>=3", "member db-1 alive" or "service web>=2"; a count may go on with " where FILTER". */
+/* "ready", "members>=3", "member db-1 alive", "service web>=2" or "peers db>=3". A count of members or
+ * of a service may go on with " where FILTER". */
 struct condition {
-	enum { MEMBERS, MEMBER, SERVICE, READY } kind;
+	enum { MEMBERS, MEMBER, SERVICE, PEERS, READY } kind;
 	enum relation relation;
 	unsigned long number;
 	char name[TEXT_MAX_LEN]; /* of the member or the service */
@@ -56,7 +57,7 @@ static enum kith_exit wrong(struct kith_cli *c, const char *text)
 				     "others agree");
 	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 			     "examples: ready, 'members>=3', 'member db-1 alive', 'service web>=2', "
-			     "'members>=3 where zone=b'",
+			     "'peers db>=3', 'members>=3 where zone=b'",
 			     "wait: '%s' is not a condition", text);
 }
 
@@ -105,7 +106,6 @@ static bool read_service(const char *rest, struct condition *cond)
 {
 	size_t len;
 
-	cond->kind = SERVICE;
 	rest += strspn(rest, " ");
 	len = strcspn(rest, "<>=");
 	if (!read_number(rest + len, cond) || len >= sizeof(cond->name))
@@ -141,12 +141,20 @@ static enum kith_exit read_condition(struct kith_cli *c, const struct kith_args 
 		*at = '\0';
 		cond->filter = at + sizeof(where) - 1;
 	}
-	if (strncmp(text, "members", 7) == 0)
+	if (strncmp(text, "members", 7) == 0) {
 		is_good = read_number(text + 7, cond);
-	else if (strncmp(text, "member ", 7) == 0)
+	} else if (strncmp(text, "member ", 7) == 0) {
 		is_good = read_member(text + 7, cond);
-	else
+	} else if (strncmp(text, "peers ", 6) == 0) {
+		if (cond->filter != NULL)
+			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit 'where' and the filter",
+					     "wait: '%s' counts a DNS answer, so it takes no filter", text);
+		cond->kind = PEERS;
+		is_good = read_service(text + 6, cond);
+	} else {
+		cond->kind = SERVICE;
 		is_good = strncmp(text, "service ", 8) == 0 && read_service(text + 8, cond);
+	}
 	is_good &= !t.cut && (cond->filter == NULL || cond->kind != MEMBER);
 	return is_good ? KITH_EXIT_YES : wrong(c, text);
 }
@@ -210,9 +218,29 @@ static void write_filter(struct kith_writer *w, const char *before, const char *
 	kith_write_end(w);
 }
 
+/* Counting the DNS answer itself guarantees that the program will find as many peers. */
+static const char *write_peers_question(struct kith_writer *w, const char *service)
+{
+	char name[2 * TEXT_MAX_LEN + sizeof("_._tcp.peers")];
+	struct kith_text t;
+
+	kith_text_init(&t, name, sizeof(name));
+	kith_text_str(&t, "_");
+	for (; *service != '\0'; service++) {
+		kith_text_str(&t, *service == '.' ? "\\" : "");
+		kith_text_mem(&t, service, 1);
+	}
+	kith_text_str(&t, "._tcp.peers");
+	kith_write_key_text(w, "name", name);
+	kith_write_key_text(w, "type", "SRV");
+	return "kith.dns";
+}
+
 /* Of a listing only the number counts, so that one item of it is enough. */
 static const char *write_question(struct kith_writer *w, const struct condition *cond)
 {
+	if (cond->kind == PEERS)
+		return write_peers_question(w, cond->name);
 	if (cond->kind == MEMBER) {
 		struct kith_mid id;
 		const bool is_id = kith_hex_read(cond->name, id.b, sizeof(id.b)) == 0;
@@ -240,6 +268,29 @@ static void judge_ready(struct kith_reply *r, struct found *f)
 	if (!f->is_reached)
 		snprintf(f->cause, sizeof(f->cause), "%s",
 			 kith_reply_text(r, r->root, "sync.ready_message", "kithd has not joined yet"));
+}
+
+static enum kith_exit judge_peers(struct kith_cli *c, const struct condition *cond, struct kith_reply *r,
+				  struct found *f)
+{
+	bool is_peers;
+
+	if (strcmp(kith_reply_text(r, r->root, "dns.status", ""), "SERVFAIL") == 0) {
+		snprintf(f->cause, sizeof(f->cause), "kithd answers SERVFAIL; see kith status");
+		return KITH_EXIT_YES;
+	}
+	if (!kith_value_bool(kith_reply_get(r->root, "dns.peers"), &is_peers))
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_offered", "upgrade and restart kithd",
+				     "wait: cannot count the peers of %s: kithd is older than 1.5.0",
+				     cond->name);
+	if (!is_peers)
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "not_offered",
+				     "see peers_name_taken in kith-troubleshooting(7)",
+				     "wait: cannot count the peers of %s: a zone, the cluster or a DNS "
+				     "domain is called peers", cond->name);
+	f->count = kith_value_count(kith_reply_get(r->root, "dns.answers"));
+	f->is_reached = holds(cond, f->count);
+	return KITH_EXIT_YES;
 }
 
 /* An answer is stale as a whole, so its first instance tells. */
@@ -272,6 +323,8 @@ static enum kith_exit look(struct kith_caller *k, const struct condition *cond, 
 		got = KITH_EXIT_YES;
 	} else if (got == KITH_EXIT_YES && cond->kind == READY) {
 		judge_ready(&r, f);
+	} else if (got == KITH_EXIT_YES && cond->kind == PEERS) {
+		got = judge_peers(k->cli, cond, &r, f);
 	} else if (got == KITH_EXIT_YES && cond->kind == SERVICE && is_stale(&r)) {
 		snprintf(f->cause, sizeof(f->cause),
 			 "the answer is stale, because this host may have lost contact; see kith status");
@@ -306,7 +359,8 @@ static void limit_call(struct kith_cli *c, const struct limits *l, int64_t wait_
 static enum kith_exit look_until(struct kith_caller *k, const struct condition *cond,
 				 const struct limits *l, struct found *f)
 {
-	const struct kith_watched what = {.kind = cond->kind == SERVICE ? NULL : "member"};
+	const bool is_of_service = cond->kind == SERVICE || cond->kind == PEERS;
+	const struct kith_watched what = {.kind = is_of_service ? NULL : "member"};
 	enum kith_exit got = KITH_EXIT_YES;
 
 	while (got == KITH_EXIT_YES) {
@@ -392,6 +446,9 @@ static void say(struct kith_cli *c, const struct condition *cond, const struct f
 	else if (cond->kind == MEMBERS)
 		kith_cli_say(c, "%s %s: %llu %s alive%s%s", start, age, (unsigned long long)f->count,
 			     f->count == 1 ? "member is" : "members are", where, filter);
+	else if (cond->kind == PEERS)
+		kith_cli_say(c, "%s %s: %s has %llu peer%s", start, age, cond->name,
+			     (unsigned long long)f->count, f->count == 1 ? "" : "s");
 	else if (cond->kind == SERVICE)
 		kith_cli_say(c, "%s %s: %llu of %s usable%s%s", start, age,
 			     (unsigned long long)f->count, cond->name, where, filter);
@@ -433,12 +490,13 @@ const struct kith_verb kith_verb_wait = {
 		"  'members>=3 where zone=b'  only those that match a filter\n"
 		"  'member db-1 alive'        the state of one member\n"
 		"  'service web>=2'           usable instances\n"
+		"  'peers db>=3'              instances of any health; see kith-peers(7)\n"
 		"Exits with 0 when it is true, and with 1 on timeout.",
 	.example = "'service web>=1' --for 2m",
 	.flags = kith_wait_flags,
 	.operands_min = 1,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_WORDS,
-	.words = "member members>= ready service",
+	.words = "member members>= peers ready service",
 	.run = kith_cmd_wait,
 };

@@ -106,7 +106,7 @@
  *	What the DNS of this host answers to it.
  *	"dns": {"name","type","status" ("NOERROR","NXDOMAIN",...),"answers":[RECORD],"more":[RECORD] (in
  *		addition),"instances":[{"node","id","why" (KITH_DNS_WHYS)}] (of the service of that name),
- *		"omitted_addrs" (as in kith.status)}
+ *		"omitted_addrs" (as in kith.status),"peers":bool (the name is one of kith-peers(7))}
  *	RECORD: {"name","ttl_s","type","data"}
  *	error not_offered: it serves none
  *

@@ -81,6 +81,8 @@
 	X(NSS_DOMAIN_UNLISTED, "nss_domain_unlisted", NOTE, "")                                    \
 	X(OUTSIDE_SCOPE, "outside_scope", NOTE,                                                    \
 	  "kith authority list shows each scope; contact that authority's owner, or retire it")    \
+	X(PEERS_NAME_TAKEN, "peers_name_taken", NOTE,                                              \
+	  "only the recipes of kith-peers(7) need those names")                                    \
 	X(RECORD_EXPIRED, "record_expired", NOTE, "compare the clocks of both hosts: timedatectl") \
 	X(RELOAD_FAILED, "reload_failed", FAULT, "")                                               \
 	X(RENEWAL_OVERDUE, "renewal_overdue", FAULT, "on a renewer's host: kith renew --auto")     \

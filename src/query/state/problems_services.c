@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The problems of health checks and services. They are notes, because kith itself works. */
 #include "directory/grade.h"
+#include "directory/peers.h"
 #include "query/state/problems.h"
 
 #include <stdio.h>
@@ -124,11 +125,22 @@ static void stale_answers(struct kith_condition *s, const struct kith_directory 
 			     count, count == 1 ? "" : "s");
 }
 
+static void taken_peers_name(struct kith_condition *s, const struct kith_rpc_host *host)
+{
+	const enum kith_peers_meaning meaning = kith_peers_meaning(host->directory, host->cluster);
+
+	if (meaning != KITH_MEANS_PEERS)
+		kith_problem(s, KITH_PROBLEM(PEERS_NAME_TAKEN),
+			     "%s is called peers, so no DNS names list the peers of a service",
+			     meaning == KITH_MEANS_ZONE ? "a zone" : "the cluster");
+}
+
 void kith_problems_of_services(struct kith_condition *s)
 {
 	const struct kith_rpc_host *host = &s->app->host;
 
 	stale_answers(s, host->directory);
+	taken_peers_name(s, host);
 	if (host->offers != NULL) {
 		withheld_services(s, host->offers);
 		failing_checks(s, kith_offers_checks(host->offers));

@@ -67,6 +67,7 @@ struct kith_dns_meaning {
 	bool is_srv;              /* SERVICE: written without the word, so only SRV records are there */
 	bool has_tag;
 	bool is_failover;         /* below "query": the name of a SERVICE is that of a failover list */
+	bool is_peers;            /* see directory/peers.h; kith_dns_find_scope() sets it */
 	bool is_in_network;       /* a reverse name in a configured network; `apex` is set */
 	struct kith_bytes name;   /* of node, service; or the tag of a TAG */
 	struct kith_bytes tag;

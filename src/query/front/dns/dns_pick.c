@@ -4,6 +4,7 @@
 #include "base/cur.h"
 #include "base/mem.h"
 #include "directory/memo.h"
+#include "directory/peers.h"
 #include "query/front/dns/dns_name.h"
 
 #include <string.h>
@@ -53,7 +54,8 @@ static bool is_wanted(const void *ctx, const struct kith_offer *o)
 
 static bool is_below(const struct kith_dns_wanted *w, const struct kith_offer *o)
 {
-	return w->has_tag && (kith_offer_grade(o) != KITH_GRADE_OUT || kith_offer_is_remembered(o)) &&
+	return w->has_tag &&
+	       (w->is_peers || kith_offer_grade(o) != KITH_GRADE_OUT || kith_offer_is_remembered(o)) &&
 	       (w->zone.len == 0 || is_in(o, w->zone)) && match_tag(&o->service, w->tag) == ABOVE;
 }
 
@@ -139,6 +141,9 @@ static void look_around(struct kith_dns_picked *p, struct sight *s)
 
 static void select_wanted(struct kith_dns_picked *p, struct kith_directory *d)
 {
+	bool (*const selects)(const struct kith_selection *, const struct kith_offer *) =
+		p->wanted.is_peers ? kith_selects_peer : kith_selects;
+
 	p->selection = (struct kith_selection){p->range, is_wanted, &p->wanted,
 					       .only_passing = p->wanted.only_passing};
 	kith_select(d, &p->selection);
@@ -146,7 +151,7 @@ static void select_wanted(struct kith_dns_picked *p, struct kith_directory *d)
 	for (uint32_t i = 0; i < p->range.count; i++) {
 		const struct kith_offer *o = p->offers[i];
 
-		if (kith_selects(&p->selection, o))
+		if (selects(&p->selection, o))
 			p->offers[p->count++] = o;
 		else
 			p->is_above = p->is_above || is_below(&p->wanted, o);
@@ -219,25 +224,29 @@ static struct kith_dns_choice *choose(struct kith_dns_picked *p, struct kith_dir
 	}
 	c->has_port = p->count > 0 && p->offers[0]->service.port != 0;
 	c->is_above = p->is_above;
-	c->is_stale = p->count > 0 && p->selection.is_stale;
+	c->is_stale = p->count > 0 && p->selection.is_stale && !p->wanted.is_peers;
 	c->is_fleeting = p->is_fleeting;
 	return c;
 }
 
-/* The key omits the settings. A query that prefers the local zone names no zone itself. */
-static struct kith_memo_key key_of(const struct kith_dns_wanted *w)
+/* The key omits the settings. A query that prefers the local zone names no zone itself.
+ * Any new member may take a peer's name, which drops no memo. */
+static struct kith_memo_key key_of(const struct kith_directory *d, const struct kith_dns_wanted *w)
 {
-	const uint64_t round = w->prefer == KITH_DNS_PREFER_NEAREST ? w->near->round : 0;
+	const uint64_t round = w->is_peers                            ? d->last.members
+			       : w->prefer == KITH_DNS_PREFER_NEAREST ? w->near->round
+								      : 0;
 
 	return (struct kith_memo_key){
 		w->name, w->tag, w->prefer == KITH_DNS_PREFER_ZONE ? w->own_zone : w->zone, KITH_MEMO_DNS,
-		round << 32 | (unsigned)(w->prefer << 16 | w->family << 8 | w->has_tag << 1 | w->no_idle)};
+		round << 32 | (unsigned)(w->prefer << 16 | w->family << 8 | w->is_peers << 2 |
+					 w->has_tag << 1 | w->no_idle)};
 }
 
 int kith_dns_pick(struct kith_dns_picked *p, struct kith_directory *d, const struct kith_dns_wanted *w,
 		  struct kith_rng *rng)
 {
-	const struct kith_memo_key key = key_of(w);
+	const struct kith_memo_key key = key_of(d, w);
 	struct kith_dns_choice *c = kith_memo_find(d, &key);
 
 	p->count = p->named = 0;

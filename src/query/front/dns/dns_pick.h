@@ -22,6 +22,7 @@
 struct kith_dns_wanted {
 	struct kith_bytes name, tag, zone; /* an empty zone is any */
 	bool has_tag;
+	bool is_peers; /* see directory/peers.h */
 	bool only_passing;
 	bool no_idle;         /* leave out those of weight 0, while there are others */
 	enum kith_dns_prefer prefer; /* alone, when at least `zone_min` of them are there; else first */

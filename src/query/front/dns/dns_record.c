@@ -31,7 +31,8 @@ bool kith_dns_put_service_addr(struct kith_dns_answer *a, const struct kith_addr
 {
 	const unsigned written = a->w.counts[KITH_DNS_ANSWER] - (a->alias != 0 ? 1u : 0u);
 
-	if (a->set.max_addrs > 0 && written >= a->set.max_addrs && a->q->type != KITH_DNS_TYPE_ANY)
+	if (a->set.max_addrs > 0 && written >= a->set.max_addrs && a->q->type != KITH_DNS_TYPE_ANY &&
+	    !a->meaning.is_peers)
 		return false;
 	return kith_dns_put_addr(a, KITH_DNS_ANSWER, a->alias != 0 ? a->alias : KITH_DNS_QUESTION, addr);
 }

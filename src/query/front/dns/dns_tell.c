@@ -13,21 +13,43 @@ enum { CLASS_IN = 1, RECURSION_DESIRED = 1, TYPE_TEXT_MAX = 16 };
 
 /* --- the question ---------------------------------------------------------------------------- */
 
+/* Reads the labels without the root. A dot after a backslash belongs to its label. */
+static bool read_labels(struct kith_bytes text, struct kith_dns_name *name)
+{
+	uint8_t label[KITH_DNS_LABEL_MAX] = {0};
+	size_t len = 0;
+
+	name->len = 0;
+	for (size_t i = 0; i <= text.len; i++) {
+		if (i == text.len || text.p[i] == '.') {
+			if (!kith_dns_name_label(name, (struct kith_bytes){label, len}))
+				return false;
+			len = 0;
+			continue;
+		}
+		if (len == sizeof(label))
+			return false;
+		i += text.p[i] == '\\' && i + 1 < text.len && text.p[i + 1] == '.';
+		label[len++] = text.p[i];
+	}
+	return true;
+}
+
 /* "web.service" is short for "web.service.kith.internal", unless it ends in a dot. */
 static bool read_name(const struct kith_dns_settings *set, struct kith_bytes text,
 		      struct kith_dns_name *name)
 {
+	const bool is_absolute = text.len > 0 && text.p[text.len - 1] == '.';
 	struct kith_dns_meaning m;
 
-	name->len = 0;
-	if (!kith_dns_name_read(name, text))
+	text.len -= is_absolute;
+	if (!read_labels(text, name) || !kith_dns_name_end(name, NULL))
 		return false;
 	kith_dns_name_mean(&m, name, set->domains, set->domain_count);
 	kith_dns_name_claim(&m, name, set->networks, set->network_count);
-	if (m.kind != KITH_DNS_FOREIGN || text.len == 0 || text.p[text.len - 1] == '.')
+	if (m.kind != KITH_DNS_FOREIGN || is_absolute)
 		return true;
-	name->len = 0;
-	return kith_dns_name_labels(name, text) && kith_dns_name_end(name, &set->domains[0]);
+	return read_labels(text, name) && kith_dns_name_end(name, &set->domains[0]);
 }
 
 static bool read_type(struct kith_bytes text, uint16_t *type)
@@ -150,6 +172,10 @@ static enum why why_of(const struct kith_dns_answer *a, uint32_t place)
 		return WHY_NAMED;
 	if (position < a->picked.count)
 		return position < a->picked.reached ? WHY_TYPE : WHY_LIMIT;
+	if (a->meaning.is_peers && a->meaning.has_tag && !has_tag(s, a->meaning.tag))
+		return WHY_TAG;
+	if (a->meaning.is_peers)
+		return kith_selection_lists(&a->picked.selection, record) ? WHY_GONE : WHY_TYPE;
 	if (!kith_offer_passes(o))
 		return by_reason[kith_offer_reason(o)];
 	if (a->set.only_passing && s->health == KITH_SERVICE_WARNING)
@@ -239,6 +265,7 @@ int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_byte
 		return refuse("unknown record type: use a type such as A, AAAA, SRV or TXT", why, size);
 	if (w == NULL)
 		return kith_dns_awaits_tests(dns, t, write_query(query, &wanted, number)) ? KITH_ESTATE : 0;
+	kith_directory_expire(a->directory); /* the caller may wait for changes after the reply's index */
 	answer = kith_dns_explain(dns, t, write_query(query, &wanted, number));
 	/* Without memory to read it, it is as if there had been none to write it. */
 	if (ldns_wire2pkt(&pkt, answer.p, answer.len) != LDNS_STATUS_OK)
@@ -248,6 +275,7 @@ int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_byte
 	kith_write_textn(w, (const char *)name.p, name.len);
 	write_owned(w, "type", ldns_rr_type2str((ldns_rr_type)number));
 	write_owned(w, "status", ldns_pkt_rcode2str(rcode));
+	kith_write_key_bool(w, "peers", a->meaning.is_peers);
 	write_records(w, "answers", pkt != NULL ? ldns_pkt_answer(pkt) : NULL);
 	write_records(w, "more", pkt != NULL ? ldns_pkt_additional(pkt) : NULL);
 	write_instances(w, a, a->meaning.kind == KITH_DNS_SERVICE &&

@@ -70,7 +70,7 @@ static const struct object objects[] = {
 	{"PingPath", "result message by?:*Identity addr?:*text rtt_us:*int"},
 	{"Rtt", "from:Identity to:Identity rtt_us:int error_percent:int"},
 	{"Dns", "name type status answers:[]DnsRecord more:[]DnsRecord instances:[]DnsInstance "
-		"omitted_addrs:[]OmittedAddress"},
+		"omitted_addrs:[]OmittedAddress peers:bool"},
 	{"OmittedAddress", "node message hint"},
 	{"DnsRecord", "name ttl_s:int type data"},
 	{"DnsInstance", "node id why"},

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: ISC */
+/* The names of kith-peers(7). tests/daemon/peers.sh has tickets, the status and kith wait. */
+#include "support/dns_world.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define WEB "web.service.peers.consul"
+#define ALL "NOERROR aa: A 10.0.0.1, A 10.0.0.3, A 10.1.1.7"
+#define assert_addrs(name, text) assert_string_equal(dns_world_told(&w, name, DNS_A), text)
+#define assert_has(name, type, text) assert_non_null(strstr(dns_world_told(&w, name, type), text))
+
+static struct dns_world w;
+
+static int set_up(void **state)
+{
+	(void)state;
+	dns_world_init(&w);
+	w.node->has_authority = true;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	dns_world_fini(&w);
+	return 0;
+}
+
+static void health_weights_and_settings_omit_no_peer(void **state)
+{
+	(void)state;
+	w.config.max_addrs = 1;
+	w.config.only_passing = true;
+	w.web2->weight = 0;
+	w.web3->maintenance = true;
+	w.config.prefer = KITH_DNS_PREFER_ZONE;
+	dns_world_set(&w);
+	assert_addrs(WEB, ALL);
+	assert_addrs("web.service.consul", "NOERROR aa: A 10.0.0.1");
+	w.config.prefer = KITH_DNS_PREFER_ANY;
+	dns_world_set(&w);
+	assert_int_equal(dns_count(dns_world_answer(&w, "_web._tcp.consul", DNS_SRV), 1), 1);
+	assert_int_equal(dns_count(dns_world_answer(&w, "_web._tcp.peers.consul", DNS_SRV), 1), 3);
+	assert_int_equal(dns_count(dns_world_answer(&w, "_web._tcp.consul", DNS_SRV), 1), 1);
+}
+
+static void a_peer_stays_until_it_leaves_or_loses_its_name(void **state)
+{
+	(void)state;
+	w.n2->status = KITH_STATUS_RESTARTING;
+	w.n3->status = KITH_STATUS_FAILED;
+	assert_addrs(WEB, ALL);
+	fake_node_add(w.node, "db.n3", KITH_STATUS_ALIVE, w.t.now);
+	assert_addrs(WEB, "NOERROR aa: A 10.0.0.1, A 10.1.1.7");
+	w.n2->status = KITH_STATUS_LEFT;
+	assert_addrs(WEB, "NOERROR aa: A 10.0.0.1");
+}
+
+static void the_label_is_written_like_a_zone(void **state)
+{
+	(void)state;
+	assert_addrs("web.service.PEERS.kith.internal", ALL);
+	assert_addrs("v3." WEB, "NOERROR aa: A 10.0.0.3");
+	assert_has("v9." WEB, DNS_A, "NXDOMAIN");
+	assert_has("none.service.peers.consul", DNS_A, "NXDOMAIN");
+	assert_has("n1.node.peers.consul", DNS_A, "NXDOMAIN");
+	fake_node_offer(w.node, w.n1, "seeds", 1)->addrs = DNS_MSGPACK("\221\270" WEB);
+	assert_addrs("seeds.service.consul", ALL);
+}
+
+/* A resolver may deny all names below one that does not exist (RFC 8020). */
+static void the_parents_of_the_names_exist(void **state)
+{
+	(void)state;
+	w.web1->health = KITH_SERVICE_CRITICAL;
+	assert_has("peers.consul", DNS_A, "NOERROR");
+	assert_has("service.peers.consul", DNS_A, "NOERROR");
+	assert_has("_tcp.peers.consul", DNS_A, "NOERROR");
+	assert_has("_v3.peers.consul", DNS_A, "NOERROR");
+	assert_has("b." WEB, DNS_A, "NOERROR");
+}
+
+static void an_assigned_zone_or_the_cluster_keeps_the_label(void **state)
+{
+	(void)state;
+	w.n2->zone = "Peers";
+	assert_addrs(WEB, "NOERROR aa: A 10.1.1.7");
+	w.n2->issuer[0] = 1; /* a ticket */
+	assert_addrs(WEB, ALL);
+	assert_addrs("n2.node.peers.consul", "NOERROR aa: A 10.0.0.2");
+	w.n2->zone = "dc1";
+	w.n1->zone = "peers";
+	assert_addrs(WEB, "NOERROR aa: A 10.0.0.1");
+	w.n1->zone = "dc1";
+	assert_addrs(WEB, ALL);
+	w.config.cluster = "peers";
+	dns_world_set(&w);
+	assert_addrs(WEB, "NOERROR aa: A 10.0.0.1, A 10.1.1.7");
+}
+
+static void a_long_list_needs_tcp(void **state)
+{
+	const struct dns_query q = dns_query("_many._tcp.peers.consul", DNS_SRV);
+
+	(void)state;
+	dns_world_offer_sixty(&w);
+	assert_true(dns_is_cut(dns_world_ask(&w, KITH_DNS_UDP, &q)));
+	assert_int_equal(dns_count(dns_world_ask(&w, KITH_DNS_TCP, &q), 1), 60);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(health_weights_and_settings_omit_no_peer),
+		TEST(a_peer_stays_until_it_leaves_or_loses_its_name),
+		TEST(the_label_is_written_like_a_zone),
+		TEST(the_parents_of_the_names_exist),
+		TEST(an_assigned_zone_or_the_cluster_keeps_the_label),
+		TEST(a_long_list_needs_tcp),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
