@@ -192,7 +192,7 @@ static int launch(struct kith_checker *c)
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)
 		return errno;
-	error = kith_spawn(&h->pid, argv[0], argv, fds[1], -1, STDERR_FILENO);
+	error = kith_spawn(&h->pid, argv[0], argv, environ, fds[1], -1, STDERR_FILENO);
 	close(fds[1]);
 	if (error != 0) {
 		h->pid = 0;

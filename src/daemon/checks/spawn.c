@@ -33,7 +33,8 @@ static int set_signals(posix_spawnattr_t *attr)
 	return error;
 }
 
-int kith_spawn(pid_t *pid, const char *program, const char *const argv[], int in, int out, int err)
+int kith_spawn(pid_t *pid, const char *program, const char *const argv[], char *const environment[],
+	       int in, int out, int err)
 {
 	const int fds[3] = {in, out, err};
 	posix_spawn_file_actions_t files;
@@ -50,7 +51,7 @@ int kith_spawn(pid_t *pid, const char *program, const char *const argv[], int in
 		if (error == 0)
 			/* It changes nothing of what C's prototype lets it. */
 			error = posix_spawn(pid, program, &files, &attr, (char *const *)(uintptr_t)argv,
-					    environ);
+					    environment);
 		posix_spawnattr_destroy(&attr);
 	}
 	posix_spawn_file_actions_destroy(&files);

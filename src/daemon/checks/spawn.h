@@ -8,7 +8,8 @@
 #include <sys/types.h>
 
 /* Its standard input, output and errors; -1: nothing there. 0, or an error of errno. */
-int kith_spawn(pid_t *pid, const char *program, const char *const argv[], int in, int out, int err);
+int kith_spawn(pid_t *pid, const char *program, const char *const argv[], char *const environment[],
+	       int in, int out, int err);
 
 /* Exit codes of a supervisor. It passes on the command's 0 and 1. */
 enum {

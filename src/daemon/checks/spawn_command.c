@@ -4,10 +4,14 @@
  *
  * The supervisor is a child subreaper, so it inherits even processes that left their group.
  * It is kithd's own program, started again under another name, and so holds no secret.
+ *
+ * The command travels in the environment. In the arguments of the supervisor or the shell, it
+ * would let a check such as `pgrep -f NAME` find itself.
  */
 #include "daemon/checks/spawn.h"
 #include "fetch/words.h"
 #include <dirent.h>
+#include <errno.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -20,6 +24,8 @@
 #include <unistd.h>
 
 enum { USUAL_UMASK = 022, USUAL_DESCRIPTORS = 1024 };
+
+#define COMMAND_VARIABLE "KITH_EXEC"
 
 static const char supervisor_name[] = "kith-exec";
 
@@ -34,11 +40,35 @@ static void set_usual_limits(void)
 	}
 }
 
+/* Copies the environment, because setenv() is not safe beside kithd's other threads. */
+static int spawn_with_command(pid_t *pid, const char *program, const char *const argv[],
+			      const char *command, int output)
+{
+	static const char prefix[] = COMMAND_VARIABLE "=";
+	size_t count = 0;
+	char **environment;
+	int error = ENOMEM;
+
+	while (environ[count] != NULL)
+		count++;
+	environment = (char **)calloc(count + 2, sizeof *environment);
+	if (environment != NULL && asprintf(&environment[0], "%s%s", prefix, command) >= 0) {
+		for (size_t from = 0, to = 1; from < count; from++)
+			if (strncmp(environ[from], prefix, strlen(prefix)) != 0)
+				environment[to++] = environ[from];
+		error = kith_spawn(pid, program, argv, environment, -1, output, output);
+		free(environment[0]);
+	}
+	free((void *)environment);
+	return error;
+}
+
 int kith_spawn_shell(pid_t *pid, const char *command, int output)
 {
-	const char *const argv[] = {"/bin/sh", "-c", command, NULL};
+	static const char script[] = "eval \"unset " COMMAND_VARIABLE "; $" COMMAND_VARIABLE "\"";
+	const char *const argv[] = {"/bin/sh", "-c", script, NULL};
 
-	return kith_spawn(pid, argv[0], argv, -1, output, output);
+	return spawn_with_command(pid, argv[0], argv, command, output);
 }
 
 /* Leaves the shell unreaped, so that its process group id cannot be reused yet. */
@@ -129,15 +159,17 @@ static int supervise(pid_t daemon_pid, const char *command)
 
 void kith_supervise_if_asked(int argc, char **argv)
 {
-	if (argc == 3 && strcmp(argv[0], supervisor_name) == 0)
-		_exit(supervise((pid_t)strtol(argv[1], NULL, 10), argv[2]));
+	const char *command = getenv(COMMAND_VARIABLE);
+
+	if (argc == 2 && command != NULL && strcmp(argv[0], supervisor_name) == 0)
+		_exit(supervise((pid_t)strtol(argv[1], NULL, 10), command));
 }
 
 int kith_spawn_command(pid_t *pid, const char *command, int output)
 {
 	char self[16];
-	const char *const argv[] = {supervisor_name, self, command, NULL};
+	const char *const argv[] = {supervisor_name, self, NULL};
 
 	snprintf(self, sizeof self, "%d", (int)getpid());
-	return kith_spawn(pid, "/proc/self/exe", argv, -1, output, output);
+	return spawn_with_command(pid, "/proc/self/exe", argv, command, output);
 }
