@@ -49,6 +49,7 @@ struct kith_check {
 	bool uses_tls;                    /* of TCP and gRPC */
 	bool ignores_redirects;           /* of HTTP */
 	bool is_configured;               /* set by kith_offers_configure(); not stored or compared */
+	bool is_restored;                 /* likewise: not registered since kithd started */
 };
 
 const char *kith_check_kind_name(enum kith_check_kind kind);

@@ -193,6 +193,9 @@ static void take_over(struct entry *e, struct entry *old)
 {
 	const struct entry begun = *e;
 
+	if (old->has_lapsed && !old->shown.is_known && !e->shown.check.is_restored &&
+	    !e->shown.check.is_configured)
+		return; /* the server has started and registers the check again */
 	*e = *old;
 	old->output = NULL;
 	if (kith_check_is_same(&begun.shown.check, &old->shown.check))

@@ -128,9 +128,10 @@ struct kith_check_stored {
 	kith_us believed; /* on the clock of `now`, which a boot of the machine sets back */
 	const char *note; /* of a TTL check that reported a problem or expired; else NULL */
 	bool needs_pass;
+	bool is_of_server; /* and not of a job, which may report rarely */
 };
 /* Restores a state that is still believed. A TTL check's problem is restored at any time, unless the
- * initial health is worse. */
+ * initial health is worse. Otherwise a server's TTL check needs a new report or registration. */
 void kith_checks_resume(struct kith_checks *c, kith_us now, const char *service,
 			const struct kith_check_stored *s);
 

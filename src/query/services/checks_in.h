@@ -25,6 +25,7 @@ struct entry {
 	kith_us begun_at;	   /* its registration, its last edit or the last undrain */
 	kith_us awake_at;	   /* TTL: when the process was last seen running */
 	bool was_paused;	   /* TTL: since the last report */
+	bool has_lapsed;	   /* TTL: a restart took its initial health away */
 };
 
 struct group {

@@ -48,6 +48,14 @@ static void restore(struct kith_checks *c, struct entry *e, kith_us now,
 		!s->needs_pass && s->believed > now &&
 		s->believed - now <= kith_us_add(interval_of(e), KITH_CHECKS_BELIEVED);
 
+	/* The initial health bridges the start of a server, which may not have started this time.
+	 */
+	e->has_lapsed = !is_believed && is_ttl(e) && s->is_of_server &&
+			e->shown.health != KITH_SERVICE_CRITICAL;
+	if (e->has_lapsed) {
+		e->shown.health = KITH_SERVICE_CRITICAL;
+		e->shown.needs_pass = true;
+	}
 	if (!is_believed && !(is_ttl(e) && s->note != NULL && s->health >= e->shown.health))
 		return;
 	set_health(e, now, s->health);

@@ -87,6 +87,12 @@ struct kith_definition {
 	struct kith_check checks[KITH_CHECKS_MAX];
 };
 
+/* The TTL check of the host, or of a service without a port, watches a job that may report rarely. */
+static inline bool kith_definition_is_server(const struct kith_definition *d)
+{
+	return d->port != 0 || d->ports_len > 0;
+}
+
 /* `to` must have room for the checks of `from`. */
 void kith_definition_copy(struct kith_definition *to, const struct kith_definition *from);
 /* Allocates a copy that has no room for more checks. Returns NULL when out of memory. */

@@ -255,11 +255,10 @@ void kith_offers_check_last(struct kith_offers *o, kith_us now)
 
 /* --- after a drain --------------------------------------------------------------------------- */
 
-/* The TTL check of the host, or of a service without a port, watches a job that may report rarely. */
 static void recheck(struct kith_offers *o, kith_us now, struct kith_definition *d)
 {
 	d->resumed_at = now;
-	kith_checks_recheck(o->checks, now, d->id, d->port == 0 && d->ports_len == 0);
+	kith_checks_recheck(o->checks, now, d->id, !kith_definition_is_server(d));
 }
 
 void kith_offers_recheck(struct kith_offers *o, kith_us now, struct kith_definition *offer)

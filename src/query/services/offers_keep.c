@@ -44,7 +44,7 @@ static bool has_ttl_problem(const struct kith_checked *c)
 
 /* How the checks of a service, or of the host, were: it is believed for a while after a restart, but not
  * after a shutdown. A health that no result supports is left out, or it would return as a result. The
- * exception is the wait for a pass after an undrain. */
+ * exceptions are the wait for a pass, and the initial health of a TTL check, which a shutdown ends. */
 static void write_found(const struct kith_offers *o, const char *service, struct kith_writer *w)
 {
 	char note[KITH_SERVICE_NOTE_MAX + 1];
@@ -52,7 +52,8 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 
 	kith_write_key_array(w, "found");
 	for (uint32_t i = 0; (known = kith_checks_of(o->checks, service, i)) != NULL; i++) {
-		if (!known->is_known && !known->needs_pass)
+		if (!known->is_known && !known->needs_pass &&
+		    !(o->is_shutting_down && known->check.kind == KITH_CHECK_TTL))
 			continue;
 		kith_write_map(w);
 		kith_write_key_text(w, "id", known->check.id);
@@ -302,10 +303,14 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 {
 	struct kith_value_walk walk = kith_value_walk(kith_value_get(map, "found"));
 	char id[KITH_CHECK_ID_MAX + 1], note[KITH_SERVICE_NOTE_MAX + 1];
+	struct kith_definition *offer = kith_offers_get(o, service);
+	const bool is_server = offer != NULL && kith_definition_is_server(offer);
 	struct kith_value item;
 
+	for (uint32_t i = 0; offer != NULL && i < offer->check_count; i++)
+		offer->checks[i].is_restored = true;
 	while (kith_value_next(&walk, &item)) {
-		struct kith_check_stored s = {.id = id};
+		struct kith_check_stored s = {.id = id, .is_of_server = is_server};
 		uint64_t believed = 0;
 
 		if (!copy_text(item, "id", id, KITH_CHECK_ID_MAX) ||

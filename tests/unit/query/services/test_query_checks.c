@@ -375,7 +375,8 @@ static void those_of_one_service_are_together(void **state)
 static void resume_passing(kith_us believed)
 {
 	kith_checks_resume(checks, now, "web",
-			   &(struct kith_check_stored){"a", KITH_SERVICE_PASSING, believed, NULL, false});
+			   &(struct kith_check_stored){.id = "a", .health = KITH_SERVICE_PASSING,
+						       .believed = believed});
 }
 
 static void a_restart_is_no_reason(void **state)
