@@ -116,6 +116,8 @@ void kith_definition_write(struct kith_writer *w, const struct kith_definition *
 void kith_definition_write_checks(struct kith_writer *w, const struct kith_definition *d);
 /* As the node wants it: not in maintenance. It borrows from d. */
 void kith_definition_def(const struct kith_definition *d, struct kith_service_def *def);
+/* Replaces the tags of d. Returns false, and changes nothing, if they do not fit. */
+bool kith_definition_take_tags(struct kith_definition *d, const struct kith_definition *from);
 bool kith_definition_is_same(const struct kith_definition *a, const struct kith_definition *b);
 /* Returns "added" if `old` is NULL, else "changed" or "none". */
 const char *kith_definition_change(const struct kith_definition *old, const struct kith_definition *d);
