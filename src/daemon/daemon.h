@@ -194,9 +194,10 @@ void kith_keep_stop(struct kith_daemon *d);
 KITH_MUST_USE int kith_offering_start(struct kith_daemon *d, struct kith_report *r);
 /* Writes what is not on disk yet. */
 void kith_offering_stop(struct kith_daemon *d);
+struct kith_losses;
 /* All services of `conf` instead of those that were configured, or none. 0 or an exit code. */
 KITH_MUST_USE int kith_offering_configure(struct kith_daemon *d, const struct kith_conf *conf,
-					  struct kith_report *r);
+					  struct kith_losses *losses, struct kith_report *r);
 /* Whether a node would take them. 0 or an exit code. `hints` names the services that would be withheld. */
 KITH_MUST_USE int kith_offering_check(struct kith_node *node, const char *cluster,
 				      const struct kith_conf *conf, struct kith_report *r,

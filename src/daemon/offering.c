@@ -5,6 +5,7 @@
 #include "base/grace.h"
 #include "base/mem.h"
 #include "host/clock.h"
+#include "query/services/losses.h"
 #include "query/state/history.h"
 #include "query/state/tags.h"
 #include <errno.h>
@@ -26,7 +27,7 @@ static const char *own_name(const struct kith_node *node, struct kith_member *se
 /* All of `conf`, or all as it was. 0, or an exit code. A service may always wait for its address.
  * A forbidden name is an error, except at a start, which nobody attends. */
 static int configure(struct kith_offers *offers, const struct kith_node *node, const struct kith_conf *conf,
-		     bool is_start, struct kith_report *r)
+		     bool is_start, struct kith_losses *losses, struct kith_report *r)
 {
 	struct kith_services services;
 	struct kith_member self;
@@ -37,6 +38,8 @@ static int configure(struct kith_offers *offers, const struct kith_node *node, c
 		return code;
 	for (uint32_t i = 0; i < services.count; i++)
 		services.all[i]->may_wait = is_start || kith_offers_allows_name(offers, services.all[i]);
+	for (uint32_t i = 0; losses != NULL && i < services.count; i++)
+		kith_losses_add(losses, kith_offers_find(offers, services.all[i]->id), services.all[i]);
 	error = kith_offers_configure(offers, kith_clock_now(),
 				      (const struct kith_definition *const *)services.all, services.count,
 				      &failed);
@@ -46,9 +49,10 @@ static int configure(struct kith_offers *offers, const struct kith_node *node, c
 	return code;
 }
 
-int kith_offering_configure(struct kith_daemon *d, const struct kith_conf *conf, struct kith_report *r)
+int kith_offering_configure(struct kith_daemon *d, const struct kith_conf *conf, struct kith_losses *losses,
+			    struct kith_report *r)
 {
-	const int code = configure(d->offering.offers, d->host.node, conf, false, r);
+	const int code = configure(d->offering.offers, d->host.node, conf, false, losses, r);
 
 	(void)kith_offering_keep(d); /* one that was registered may be configured now */
 	return code;
@@ -69,7 +73,7 @@ int kith_offering_check(struct kith_node *node, const char *cluster, const struc
 		return 71;
 	}
 	kith_offers_set_own_test(offers, kith_is_own_name, &names);
-	code = configure(offers, node, conf, false, r);
+	code = configure(offers, node, conf, false, NULL, r);
 	for (uint32_t i = 0; (offer = kith_offers_at(offers, i)) != NULL; i++) {
 		if (offer->obstacle == 0)
 			continue;
@@ -378,7 +382,7 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 	ev_init(&d->offering.timer, on_timer);
 	kith_offers_on_withheld(d->offering.offers, log_withheld, d);
 	kith_offers_on_failed(d->offering.offers, log_failed, d);
-	code = configure(d->offering.offers, d->host.node, d->conf, true, r);
+	code = configure(d->offering.offers, d->host.node, d->conf, true, NULL, r);
 	if (code != 0)
 		return code;
 	has_configured = kith_offers_revision(d->offering.offers) > 0;

@@ -5,6 +5,7 @@
 #include "daemon/judge.h"
 #include "daemon/runtime/notify.h"
 #include "host/clock.h"
+#include "query/services/losses.h"
 #include <string.h>
 
 void kith_reload_seeds(struct kith_seeds_list *list, const struct kith_idfile *id,
@@ -115,6 +116,7 @@ static void apply(struct kith_daemon *d, const struct kith_conf *old, const stru
 static int reload(struct kith_daemon *d, char *said, size_t size)
 {
 	struct kith_report r = {0}, warnings = {0};
+	struct kith_losses losses = {""};
 	struct kith_setup setup;
 	struct kith_conf *new = NULL, *old = d->conf;
 	char deferred[sizeof d->pending_settings];
@@ -129,7 +131,7 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 		code = defer_settings(old, new, &t, &r);
 	/* The last that can fail, since it is done and not only judged. */
 	if (code == 0)
-		code = kith_offering_configure(d, new, &r);
+		code = kith_offering_configure(d, new, &losses, &r);
 	if (code == 0) {
 		d->conf = new;
 		apply_files(d, &setup, t.len > 0);
@@ -147,7 +149,8 @@ static int reload(struct kith_daemon *d, char *said, size_t size)
 	kith_daemon_conf_loaded(d);
 	kith_conf_free(&old);
 	memcpy(d->pending_settings, deferred, t.len + 1);
-	snprintf(said, size, "reloaded%s%s%s%s", kith_offering_lacks_tags(d) ? "; " : "",
+	snprintf(said, size, "reloaded%s%s%s%s%s%s", *losses.text != '\0' ? "; " : "", losses.text,
+		 kith_offering_lacks_tags(d) ? "; " : "",
 		 kith_offering_lacks_tags(d) ? kith_offering_tags_dropped : "",
 		 t.len > 0 ? "; needs restart: " : "", deferred);
 	kith_log(d->host.log, RELOAD, kith_f_text("result", said));

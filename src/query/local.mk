@@ -145,6 +145,8 @@ libkith_query_la_SOURCES = \
 	%D%/services/external_rules.h \
 	%D%/services/ignored.c \
 	%D%/services/ignored.h \
+	%D%/services/losses.c \
+	%D%/services/losses.h \
 	%D%/services/meta_write.c \
 	%D%/services/meta_write.h \
 	%D%/services/offers.c \

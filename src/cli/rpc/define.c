@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/rpc/define.h"
+#include "cli/common/text.h"
 
 #include <string.h>
 
@@ -145,6 +146,24 @@ enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, 
 		kith_fields_write(w, source);
 	}
 	return got;
+}
+
+void kith_define_warn(struct kith_cli *c, const struct kith_args *a)
+{
+	for (const struct kith_field *f = kith_fields; f < kith_fields + KITH_FIELD_COUNT; f++) {
+		unsigned at = 0;
+		const char *text;
+		char clean[128];
+
+		if (c->json || f->place != KITH_PLACE_KIND || f->flag == NULL)
+			continue;
+		while ((text = kith_args_next(a, f->flag, &at)) != NULL)
+			if (strcmp(text, text_of(a, f, 0)) != 0)
+				fprintf(c->err,
+					"kith: dropped --%s '%s', because only the last one counts; "
+					"define several checks of one kind in kith.conf\n",
+					f->flag, kith_clean(text, clean, sizeof clean));
+	}
 }
 
 const char *kith_define_id(const struct kith_args *a, const char *name)

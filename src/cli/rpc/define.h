@@ -26,6 +26,8 @@ enum kith_exit kith_define_read(struct kith_cli *c, const char *what, const char
 /* Writes them into a map that is open; port 0: none. USAGE: one of them is none. */
 enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, const char *name,
 				 unsigned long port, struct kith_writer *w);
+/* Warns of each check that a later flag of its kind replaces. */
+void kith_define_warn(struct kith_cli *c, const struct kith_args *a);
 /* What it is told apart by: --id, or the name. */
 const char *kith_define_id(const struct kith_args *a, const char *name);
 /* kithd's usage errors start with an argument of the call, such as 'target'. Replaces that argument in

@@ -89,6 +89,7 @@ static enum kith_exit register_one(struct kith_cli *c, const struct kith_args *a
 		kith_buf_fini(&q.buf);
 	if (got == KITH_EXIT_YES && !c->json) {
 		say_registered(c, &r);
+		kith_define_warn(c, a);
 		kith_change_warn(c, &r);
 	}
 	kith_reply_fini(&r);
@@ -118,7 +119,7 @@ const struct kith_verb kith_verb_register = {
 	.name = "register",
 	.args = "NAME[:PORT]",
 	.synopsis = "register a service on this host",
-	.help = "Registers a service, or updates it. All hosts see it within a second. It\n"
+	.help = "Registers a service, or replaces it. All hosts see it within a second. It\n"
 		"survives restarts of kithd, until kith deregister ID.\n"
 		"With --file it takes no name, and registers the definitions in Consul's files.\n"
 		"You can also define a service in kith.conf, or tie it to a running program:\n"

@@ -81,6 +81,7 @@ static enum kith_exit read_flags(struct run *run)
 		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage",
 				     "example: kith run --service web:8080 -- COMMAND",
 				     "run: --service is missing");
+	kith_define_warn(run->c, run->args);
 	got = kith_define_read(run->c, "--service", service, run->name, &run->port);
 	if (got != KITH_EXIT_YES)
 		return got;

@@ -4,6 +4,7 @@
 #include "directory/signers.h"
 #include "query/request/access.h"
 #include "query/request/conn.h"
+#include "query/services/losses.h"
 #include "query/services/offers_queue.h"
 #include "query/services/owner.h"
 
@@ -19,6 +20,7 @@ struct done {
 	bool is_drained;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool is_lasting; /* its client does not repeat the change after a crash of kithd */
+	struct kith_losses losses;
 };
 
 void kith_services_write_backlog(struct kith_request *r, const char *id)
@@ -29,14 +31,24 @@ void kith_services_write_backlog(struct kith_request *r, const char *id)
 		kith_write_key_u64(&r->w, "backlog", kith_node_services_queued(node, NULL));
 }
 
-void kith_services_write_warning(struct kith_request *r, const char *id)
+void kith_services_write_warning(struct kith_request *r, const char *id, const struct kith_losses *losses)
 {
 	const struct kith_offers *offers = r->s->host.offers;
 	const struct kith_definition *d = kith_offers_find(offers, id);
-	char text[KITH_MISPLACED_BYTES];
+	static const char cure[] = "; a registration replaces the whole definition, so repeat all of it";
+	char place[KITH_MISPLACED_BYTES], text[sizeof(place) + sizeof(*losses) + sizeof(cure)];
+	struct kith_text t;
 
+	kith_text_init(&t, text, sizeof(text));
 	if (d != NULL &&
-	    kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, text, sizeof(text)))
+	    kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, place, sizeof(place)))
+		kith_text_str(&t, place);
+	if (losses->text[0] != '\0') {
+		kith_text_str(&t, t.len > 0 ? "; " : "");
+		kith_text_str(&t, losses->text);
+		kith_text_str(&t, cure);
+	}
+	if (t.len > 0)
 		kith_write_key_text(&r->w, "warning", text);
 }
 
@@ -128,7 +140,7 @@ static void answer_service(struct kith_request *r)
 	kith_write_key_text(&r->w, "change",
 			    !r->is_unchanged && strcmp(done->change, "none") == 0 ? "changed"
 										  : done->change);
-	kith_services_write_warning(r, done->id);
+	kith_services_write_warning(r, done->id, &done->losses);
 	end_answer(r, done);
 }
 
@@ -412,6 +424,8 @@ void kith_services_register(struct kith_request *r)
 	kith_access_charge(r, 2 * (kith_owner_records(&d) - 1)); /* its parts, and their withdrawal */
 	done->noun = "registered";
 	done->change = kith_definition_change(known, &d);
+	if (!is_session)
+		kith_losses_add(&done->losses, known, &d);
 	rc = kith_offers_put(r->s->host.offers, r->t.now, &d,
 			     is_session ? KITH_OFFER_SESSION : KITH_OFFER_REGISTERED,
 			     is_session ? r->c : NULL);

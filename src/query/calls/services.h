@@ -43,7 +43,9 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 bool kith_services_are_known(struct kith_request *r);
 /* SERVICE of query/codec/calls.h. */
 void kith_write_service(struct kith_request *r, const struct kith_offer *offer);
-/* Adds "warning" to an open map if the service is published at another address than its own. */
-void kith_services_write_warning(struct kith_request *r, const char *id);
+/* Adds "warning" to an open map if the service is published at another address than its own, or has
+ * losses. */
+struct kith_losses;
+void kith_services_write_warning(struct kith_request *r, const char *id, const struct kith_losses *losses);
 
 #endif

@@ -12,6 +12,7 @@
 #include "query/front/consul/consul_word.h"
 #include "query/services/batch.h"
 #include "query/services/ignored.h"
+#include "query/services/losses.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -51,6 +52,7 @@ struct imported {
 		char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1];
 		char ignored[KITH_IGNORED_MAX + 1];
 		const char *change;
+		struct kith_losses losses;
 	} all[];
 };
 
@@ -474,7 +476,7 @@ static void answer(struct kith_request *r)
 		kith_write_key_text(&r->w, "id", done->all[i].id);
 		kith_write_key_text(&r->w, "change", done->all[i].change);
 		kith_write_key_text(&r->w, "ignored", done->all[i].ignored);
-		kith_services_write_warning(r, done->all[i].id);
+		kith_services_write_warning(r, done->all[i].id, &done->all[i].losses);
 		kith_write_end(&r->w);
 	}
 	kith_write_end(&r->w);
@@ -501,6 +503,7 @@ static void apply(struct import *m)
 		memcpy(outcome->id, d->id, sizeof(d->id));
 		(void)kith_ignored_of(d, outcome->ignored);
 		outcome->change = kith_batch_change(b, done->count);
+		kith_losses_add(&outcome->losses, kith_offers_find(b->offers, d->id), d);
 	}
 	rc = kith_batch_apply(b, m->r->t.now);
 	kith_change_compare(m->r);
