@@ -223,6 +223,18 @@ static void take_one_of(struct kith_conf_load *l, const struct kith_ini_item *it
 	kith_setting_add(l->c, s, text, number, l->file, item->line);
 }
 
+/* Within one file, each line adds a check. In all other ways the setting is a single value: a later
+ * file replaces it, and it is neither empty nor continued. */
+static void take_check(struct kith_conf_load *l, const struct kith_ini_item *item,
+		       const struct kith_option *o, struct kith_setting *s)
+{
+	struct kith_option option = *o;
+
+	if (s->file == l->file && !l->is_command_line && !item->continued && *item->value != '\0')
+		option.most = KITH_CHECKS_MAX;
+	kith_setting_take(l, item, &option, s);
+}
+
 void kith_conf_take_service(struct kith_conf_load *l, const struct kith_ini_item *item)
 {
 	struct kith_conf_service *s = service_of(l, item);
@@ -239,6 +251,8 @@ void kith_conf_take_service(struct kith_conf_load *l, const struct kith_ini_item
 	o = &kith_service_options[id];
 	if (o->key[strlen(o->key) - 1] == '.')
 		take_one_of(l, item, o, &s->all[id], rest);
+	else if (kith_fields[id].place == KITH_PLACE_KIND)
+		take_check(l, item, o, &s->all[id]);
 	else
 		kith_setting_take(l, item, o, &s->all[id]);
 }

@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BAD = 78, NO_MEMORY = 71, MAP_TOKENS = 1024 };
+enum { BAD = 78, NO_MEMORY = 71, MAP_TOKENS = 16384 };
+enum { CHECKS_MAX = KITH_CHECK_KIND_COUNT * KITH_CHECKS_MAX }; /* in a section, before it is validated */
 /* Fits tags, meta and the headers of each check at their limits, and the other settings. */
-enum { MAP_MAX = (3 + KITH_CHECK_KIND_COUNT) * KITH_OPTION_VALUES_MAX * KITH_OPTION_TEXT_MAX };
+enum { MAP_MAX = (3 + 2 * CHECKS_MAX) * KITH_OPTION_VALUES_MAX * KITH_OPTION_TEXT_MAX };
 
 /* --- a section as a map ---------------------------------------------------------------------- */
 
@@ -52,9 +53,9 @@ static const char *comment_hint(const struct kith_conf_service *s)
 						 KITH_FIELD_CHECK_TLS_NAME};
 	const char *hint = "";
 
-	for (size_t i = 0; i < sizeof ids / sizeof *ids && *hint == '\0'; i++)
-		if (values_of(s, ids[i]) > 0)
-			hint = kith_conf_comment_hint(kith_conf_service_text(s, ids[i], 0));
+	for (size_t i = 0; i < sizeof ids / sizeof *ids; i++)
+		for (size_t k = 0; k < values_of(s, ids[i]) && *hint == '\0'; k++)
+			hint = kith_conf_comment_hint(kith_conf_service_text(s, ids[i], k));
 	return hint;
 }
 

@@ -66,7 +66,7 @@ static void write_value(struct kith_writer *w, enum kith_field_type type, struct
 }
 
 static void write_field(struct kith_writer *w, struct kith_field_source source,
-			enum kith_field_id id, const char *key)
+			enum kith_field_id id)
 {
 	const enum kith_field_type type = kith_fields[id].type;
 	const bool is_list = type == KITH_VALUE_TEXTS || type == KITH_VALUE_HOSTS;
@@ -75,7 +75,7 @@ static void write_field(struct kith_writer *w, struct kith_field_source source,
 
 	if (!source.get(source.ctx, id, 0, &v))
 		return;
-	kith_write_key(w, key);
+	kith_write_key(w, kith_fields[id].arg);
 	if (!is_list && !is_map) {
 		write_value(w, type, v);
 		return;
@@ -90,34 +90,39 @@ static void write_field(struct kith_writer *w, struct kith_field_source source,
 }
 
 static void write_check(struct kith_writer *w, struct kith_field_source source,
-			enum kith_field_id kind)
+			enum kith_field_id kind, struct kith_field_value target)
 {
 	const bool is_ttl = kind == KITH_FIELD_CHECK_TTL;
 
 	kith_write_map(w);
 	kith_write_key_text(w, "kind", kith_fields[kind].arg);
-	write_field(w, source, kind, kith_field_argument(&kith_fields[kind]));
+	kith_write_key(w, kith_field_argument(&kith_fields[kind]));
+	write_value(w, kith_fields[kind].type, target);
 	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++) {
 		const struct kith_field *f = &kith_fields[id];
 
 		if (f->place == KITH_PLACE_CHECK && applies_to(source, id, kind) &&
 		    !(is_ttl && id == KITH_FIELD_CHECK_INTERVAL))
-			write_field(w, source, id, f->arg);
+			write_field(w, source, id);
 	}
 	kith_write_end(w);
 }
 
 void kith_fields_write(struct kith_writer *w, struct kith_field_source source)
 {
+	struct kith_field_value target;
+
 	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
 		if (kith_fields[id].place == KITH_PLACE_SERVICE)
-			write_field(w, source, id, kith_fields[id].arg);
+			write_field(w, source, id);
 	if (!kith_fields_have_check(source))
 		return;
 	kith_write_key_array(w, "checks");
-	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
-		if (is_given_kind(source, id))
-			write_check(w, source, id);
+	/* Further checks of a kind go last, so that the first ones keep their default ids. */
+	for (size_t i = 0; i < KITH_CHECKS_MAX; i++)
+		for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
+			if (is_given_kind(source, id) && source.get(source.ctx, id, i, &target))
+				write_check(w, source, id, target);
 	kith_write_end(w);
 }
 
