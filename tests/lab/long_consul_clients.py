@@ -376,7 +376,7 @@ def consul_template(lab):
     """Nomad embeds consul-template. Its queries block for five minutes, so a render shows a wake-up."""
     if not has("nomad", "conda-forge: nomad") or not has("consul", "conda-forge: consul"):
         return
-    viewer = lab.hosts[2]
+    viewer, renders = lab.hosts[2], set()
 
     def compare(claim, line):
         # The claim below shows the difference.
@@ -384,6 +384,7 @@ def consul_template(lab):
         wanted, got = from_consul(), from_kith()
         check(f"consul-template renders the same {claim}", line in wanted and wanted == got,
               "\n".join([f"expected: {line}", *difflib.ndiff(wanted, got)]))
+        renders.add("".join("\n".join(got).partition("upstream ")[1:]))
 
     with contextlib.ExitStack() as stack:
         for host in lab.hosts:
@@ -399,6 +400,20 @@ def consul_template(lab):
             for port in CONSUL_PORT, KITH_PORT:
                 ask(lab.hosts[number - 1], port, "PUT", "/v1/agent/" + path, body)
             compare(f"after {path} at h{number}", line)
+    if has("nginx", "Debian: nginx"):
+        for upstream in sorted(renders):
+            nginx_accepts(lab, upstream)
+
+
+def nginx_accepts(lab, upstream):
+    home = lab.directory.name
+    paths = "".join(f"{kind}_temp_path {home}/nginx;"
+                    for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+    conf = write(lab, "nginx.conf", f"user root; pid {home}/nginx.pid; error_log stderr; events {{}} "
+                 f"http {{ access_log off; {paths} {upstream} }}")
+    done = subprocess.run(["nginx", "-e", "stderr", "-t", "-c", conf], capture_output=True, text=True)
+    servers = re.findall("server (.*);", upstream)
+    check(f"nginx accepts the recipe with {servers}", servers and done.returncode == 0, done.stderr)
 
 
 def consul_command(lab):
