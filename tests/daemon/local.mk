@@ -37,6 +37,7 @@ ci_scripts += \
 	%D%/evidence.sh \
 	%D%/monitoring.py \
 	%D%/children.py \
+	%D%/dead_servers.py \
 	%D%/stopping.py \
 	%D%/succession.py \
 	%D%/http_access.sh \
