@@ -209,6 +209,18 @@ boot a 1 /lib/systemd/systemd
 check "it returns after the boot" on b 'kith wait "service app>=1" --for 2m'
 need "the boot completes" until_true on a 'systemctl is-active kith-shutdown'
 check "a unit that resolves names starts after kithd" on a 'systemctl is-active early'
+need "a joins a second cluster whose seed is dead" on a '
+	kith init lost --no-member --seed 192.0.2.99 --authority /tmp/lost
+	kith admit a --authority /tmp/lost >/tmp/lost.join
+	kith join /tmp/lost.join --state /var/lib/kith@lost; mkdir /etc/kith@lost
+	printf "[network]\nlisten = 192.0.2.1:5474\n[dns]\nlisten =\n" >/etc/kith@lost/kith.conf
+	systemctl enable kithd@lost'
+reboot_a
+check "the unit waits for an unready kithd, but not for ever" on a '
+	at() { systemctl show -P ExecMainStartTimestampMonotonic $1; }
+	test $(($(at early) - $(at kithd@lost))) -gt 45000000
+	systemctl is-active early; not systemctl is-failed kith-ready@kithd@lost'
+on a 'systemctl disable --now kithd@lost; rm -rf /etc/kith@lost /var/lib/kith@lost /tmp/lost*'
 on a 'systemctl disable --now app early; cd /etc/systemd/system; rm app.service early.service kithd.service.d/slow.conf'
 
 # ---- a VPN

@@ -18,16 +18,20 @@ kith-renew.service: %D%/kith-renew.service.in Makefile
 kith-join.service: %D%/kith-join.service.in Makefile
 	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kith-join.service.in >$@
 
+kith-ready@.service: %D%/kith-ready@.service.in Makefile
+	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kith-ready@.service.in >$@
+
 kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
 	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
-check_DATA += kithd.service kithd@.service kith-handle.service kith-renew.service kith-join.service
-CLEANFILES += kithd.service kithd@.service kith-handle.service kith-renew.service kith-join.service
+generated_units = kithd.service kithd@.service kith-handle.service kith-renew.service kith-join.service \
+	kith-ready@.service
+check_DATA += $(generated_units)
+CLEANFILES += $(generated_units)
 
 if SYSTEMD
-systemdsystemunit_DATA = kithd.service kithd@.service kith-handle.service %D%/kithd.socket \
-	%D%/kith-shutdown.service kith-renew.service %D%/kith-renew.timer \
-	kith-join.service %D%/kith-lookup@.service %D%/kith-lookup@.target
+systemdsystemunit_DATA = $(generated_units) %D%/kithd.socket %D%/kith-shutdown.service \
+	%D%/kith-renew.timer %D%/kith-lookup@.service %D%/kith-lookup@.target
 pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d
 sysusers_DATA = %D%/sysusers.d/kith.conf
