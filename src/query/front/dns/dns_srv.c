@@ -35,6 +35,15 @@ static bool has_one_family(const struct kith_dns_answer *a, const struct kith_of
 	       (!a->may_lack_ipv4 && first != o->member->addrs[0].family);
 }
 
+/* A peer's target is its identity in its program, so it must not follow the server's sockets. */
+static bool targets_member(const struct kith_dns_answer *a, const struct kith_offer *o,
+			   struct kith_bytes host)
+{
+	if (a->meaning.is_peers)
+		return !o->route.is_external && kith_address_is_advertised(o->member, host);
+	return kith_target_is_member(a->directory, o);
+}
+
 /* Returns false if the instance has no address that a name could stand for. */
 static bool find_target(const struct kith_dns_answer *a, const struct kith_offer *o,
 			struct kith_dns_name *name, struct kith_dns_target *t)
@@ -46,12 +55,12 @@ static bool find_target(const struct kith_dns_answer *a, const struct kith_offer
 	*t = (struct kith_dns_target){.member = NULL};
 	if (has_own && !kith_address_scan(text, &t->addr))
 		t->addr.family = 0;
-	if ((!has_own || kith_target_is_member(a->directory, o)) &&
+	if ((!has_own || targets_member(a, o, text)) &&
 	    !kith_directory_index(a->directory, o->member).is_hidden &&
 	    kith_dns_node_name(name, o->member, domain)) {
 		if (!has_own || !has_one_family(a, o, t->addr.family))
 			t->member = o->member;
-		else if (!a->may_lack_ipv4 && !a->is_explained)
+		else if (!a->may_lack_ipv4 && !a->is_explained && !a->meaning.is_peers)
 			kith_target_note(a->directory, o, a->now + a->set.ttl_s * KITH_SECOND);
 		return true;
 	}

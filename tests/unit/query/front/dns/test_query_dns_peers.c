@@ -61,6 +61,36 @@ static void a_peer_stays_until_it_leaves_or_loses_its_name(void **state)
 	assert_addrs(WEB, "NOERROR aa: A 10.0.0.1");
 }
 
+static void the_target_is_the_member_if_it_has_the_address(void **state)
+{
+	(void)state;
+	w.web1->addrs = DNS_MSGPACK("\221\25010.0.0.1");
+	assert_has("web.service.consul", DNS_SRV, " 80 0a000001.addr.consul.");
+	assert_has(WEB, DNS_SRV, " 80 n1.node.consul.");
+	assert_has(WEB, DNS_SRV, " 81 0a010107.addr.consul.");
+	assert_has(WEB, DNS_SRV, " 82 db.n3.node.consul.");
+}
+
+static void an_external_peer_counts_once_at_its_own_address(void **state)
+{
+	struct kith_member *const checkers[] = {w.n2, w.n3};
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		struct kith_service *s = fake_node_offer(w.node, checkers[i], "db", 1);
+
+		checkers[i]->rights |= KITH_RIGHT_EXTERNAL;
+		s->addrs = DNS_MSGPACK("\221\25010.0.0.2");
+		s->meta = DNS_MSGPACK("\201\255kith-external\244true");
+		s->health = KITH_SERVICE_CRITICAL;
+	}
+	assert_has("_db._tcp.peers.consul", DNS_SRV, ": SRV 1 1 1 0a000002.addr.consul. /");
+	w.n2->status = KITH_STATUS_LEFT;
+	assert_has("_db._tcp.peers.consul", DNS_SRV, ": SRV 1 1 1 0a000002.addr.consul. /");
+	w.n3->status = KITH_STATUS_FAILED;
+	assert_has("_db._tcp.peers.consul", DNS_SRV, ": SRV 1 1 1 0a000002.addr.consul. /");
+}
+
 static void the_label_is_written_like_a_zone(void **state)
 {
 	(void)state;
@@ -120,6 +150,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(health_weights_and_settings_omit_no_peer),
 		TEST(a_peer_stays_until_it_leaves_or_loses_its_name),
+		TEST(the_target_is_the_member_if_it_has_the_address),
+		TEST(an_external_peer_counts_once_at_its_own_address),
 		TEST(the_label_is_written_like_a_zone),
 		TEST(the_parents_of_the_names_exist),
 		TEST(an_assigned_zone_or_the_cluster_keeps_the_label),
