@@ -73,6 +73,7 @@ EXTRA_DIST += %D%/aged.py %D%/torture/readiness.py
 EXTRA_DIST += %D%/long_consul_move.py %D%/move_clients.py
 EXTRA_DIST += %D%/cache.c
 EXTRA_DIST += %D%/fast_clock.c %D%/fast_clock.py
+EXTRA_DIST += %D%/long_peers.py %D%/peer_hosts.py %D%/peer_programs.py
 EXTRA_DIST += %D%/incidents.py %D%/long_incidents.py
 EXTRA_DIST += %D%/long_diagnosis.py %D%/troubles.py %D%/troubles_local.py
 

@@ -1,0 +1,193 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Runs the recipes of kith-peers(7) with the real programs, on dual-stack hosts in three zones.
+
+Every situation must end in one cluster, which has all hosts and everything that was stored before.
+No start script may exit. Arguments select runs, such as etcd_staggered.
+"""
+
+from addresses.programs import Failed, member_name
+from harness import becomes_true, check, say
+from lab import BOUND_S, Net, run, scene
+from networks.job import command
+from networks.wiring import isolate
+from peer_hosts import CONF, Peer, cut_power
+from peer_programs import Etcd, Nats, Postgres, Rabbit
+
+FORMING_S = 240
+
+
+class Cluster:
+    def __init__(self, lab, program):
+        self.lab, self.program, self.words = lab, program, set()
+        *self.hosts, self.spare = lab.hosts
+        self.is_founded = False
+        lab.admit(lab.hosts, [host.seed() for host in self.hosts], zones=dict(zip(lab.hosts, "abca")))
+        program.install(lab.hosts)
+
+    def launch(self, host, *arguments):
+        if host is self.hosts[0] and not self.is_founded:
+            self.program.found(host)
+            arguments, self.is_founded = self.program.founder_arguments, True
+        host.environment["N"] = str(len(self.hosts))
+        host.launch(self.program.script, *arguments)
+
+    def start(self, hosts):
+        for host in hosts:
+            host.boot()
+            self.launch(host)
+
+    def retry(self, action):
+        """Repeats the action until it no longer raises Failed."""
+        errors = []
+
+        def succeeds():
+            for host in self.hosts:
+                assert host.script is None or host.script.poll() is None, f"{host.name}'s script has ended"
+            try:
+                action()
+            except Failed as error:
+                errors.append(error)
+                return False
+            return True
+
+        assert becomes_true(succeeds, FORMING_S, gap_s=0.5) is not None, errors[-1]
+
+    def wait(self, hosts, condition):
+        def holds():
+            if lacking := [host.name for host in hosts if not host.has(condition)]:
+                raise Failed(f"{lacking} do not see {condition}")
+
+        self.retry(holds)
+
+    def is_healthy(self, host):
+        return any(row["self"] and row["health"] == "passing"
+                   for row in host.kith("services", self.program.service, "--all").get("services", []))
+
+    def store(self, hosts):
+        """Waits until these hosts pass their checks, and stores a new word through the last one."""
+        def store():
+            if sick := [host.name for host in hosts if not self.is_healthy(host)]:
+                raise Failed(f"{sick} fail their checks")
+            self.program.store(hosts[-1], word)
+
+        word = f"word{len(self.words)}"
+        self.retry(store)
+        self.words.add(word)
+
+    def claim_one(self, situation):
+        def agrees():
+            views = {self.program.view(host) for host in self.hosts}
+            if [size for _, size in views] != [len(self.hosts)]:
+                raise Failed(f"the hosts see {views}")
+            for host in self.hosts:
+                if lost := self.words - set(self.program.words(host)):
+                    raise Failed(f"{host.name} lacks {lost}")
+
+        self.store(self.hosts)
+        self.retry(agrees)
+        check(f"{self.program.section}: one cluster of {len(self.hosts)} after {situation}", True)
+
+
+def grow(cluster):
+    program, newcomer, (first, drained, _) = cluster.program, cluster.spare, cluster.hosts
+    command(drained, "drain")
+    newcomer.boot()
+    cluster.wait([newcomer], f"service {program.service}==2")
+    cluster.retry(lambda: program.announce(first, newcomer))
+    cluster.hosts.append(newcomer)
+    cluster.launch(newcomer, *program.newcomer_arguments)
+    cluster.store([first, newcomer])
+    command(drained, "undrain")
+    cluster.claim_one("growth beside a drained host")
+
+
+def change_primary(cluster, old, new):
+    demote, promote = cluster.program.commands
+    old.sh(demote)
+    old.script.wait(BOUND_S)
+    new.sh(promote)
+    cluster.launch(old)
+    cluster.claim_one("a change of primary")
+
+
+def life(cluster):
+    """Begins with kithd and the program starting at once on all hosts."""
+    has_primary = isinstance(cluster.program, Postgres)
+    first, _, third = cluster.hosts
+    cluster.start(cluster.hosts)
+    cluster.claim_one("a cold start")
+    grow(cluster)
+    if has_primary:
+        change_primary(cluster, first, third)
+    cut_power(cluster.hosts)
+    cluster.start(cluster.hosts)
+    cluster.claim_one("a power cut of all hosts")
+    if has_primary:
+        check("the name stays with the new primary", cluster.program.view(first)[0] == member_name(third))
+
+
+def staggered(cluster):
+    """Each host boots once the earlier ones have done all that they can."""
+    for count, host in enumerate(cluster.hosts, 1):
+        cluster.start([host])
+        cluster.wait([host], f"peers {cluster.program.service}=={count}")
+        if cluster.program.has_founder:
+            cluster.store([host])
+    cluster.claim_one("a staggered start")
+
+
+def early_partition(cluster):
+    """The first host is cut off before the hosts have met."""
+    first, *others = cluster.hosts
+    cluster.lab.net.cut(first)
+    cluster.start(cluster.hosts)
+    cluster.wait([first], f"peers {cluster.program.service}==1")
+    cluster.wait(others, f"peers {cluster.program.service}==2")
+    if cluster.program.has_founder:
+        cluster.store([first])
+    assert not any((host.home / "data").exists() for host in others), "a script did not wait"
+    cluster.lab.net.heal()
+    cluster.claim_one("a start with partial lists in a partition")
+
+
+def late_partition(cluster):
+    """The last host has failed in the others' view when the programs start."""
+    *others, last = cluster.hosts
+    for host in cluster.hosts:
+        host.boot()
+    cluster.wait(cluster.hosts, f"peers {cluster.program.service}==3")
+    cluster.lab.net.cut(last)
+    cluster.wait(others, f"member {last.name} failed")
+    for host in reversed(cluster.hosts):
+        cluster.launch(host)
+    cluster.store(others)
+    assert not cluster.is_healthy(last), "the isolated host serves"
+    cluster.lab.net.heal()
+    cluster.claim_one("a start with whole lists in a partition")
+
+
+def isolated_network(*arguments):
+    isolate()  # for inside()
+    return Net(*arguments)
+
+
+def scene_of(program, situation):
+    def story(lab):
+        try:
+            situation(Cluster(lab, program))
+        except Exception:
+            for host in lab.hosts:
+                say(f"--- programs of {host.name}\n{host.output.read_text(errors='replace')[-3000:]}")
+            raise
+        finally:
+            for host in lab.hosts:
+                host.end_programs()
+
+    story.__name__ = f"{type(program).__name__.lower()}_{situation.__name__}"
+    return scene([story], hosts=4, cluster=False, conf=CONF + program.conf, host=Peer,
+                 network=isolated_network)
+
+
+run(*(scene_of(program(), situation) for program in (Etcd, Nats, Rabbit, Postgres)
+      for situation in (life, staggered, early_partition, late_partition)))
