@@ -129,6 +129,8 @@ libkith_cli_la_SOURCES = \
 	%D%/host/spawn.h \
 	%D%/host/ssh.c \
 	%D%/host/ssh.h \
+	%D%/host/witness.c \
+	%D%/host/witness.h \
 	%D%/rpc/ask.c \
 	%D%/rpc/ask.h \
 	%D%/rpc/caller.c \

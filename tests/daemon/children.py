@@ -223,6 +223,57 @@ def a_signal_to_the_group_arrives_once_and_after_the_drain(d):
     until(lambda: not lives("a"))
 
 
+def the_two_signals_of_timeout_are_one_stop(d):
+    run = start(*RUN, "--grace=1h", "sh", "-c", "./probe worker & exec ./probe a stubborn", detach=os.setsid)
+    assert lives("a") and lives("worker")
+    d.shows("passing")
+    d.process.send_signal(signal.SIGSTOP)  # holds kith in its drain, so the kernel cannot merge the two
+    run.terminate()
+    until(lambda: f"ShdPnd:\t{0:016}" in text(f"/proc/{run.pid}/status"))
+    os.killpg(run.pid, SIGTERM)
+    d.process.send_signal(SIGCONT)
+    d.shows("drained")
+    for count in 1, 2:
+        run.send_signal(signal.SIGRTMAX)
+        until(lambda: signals_of("a") == [signal.SIGRTMAX] * count)
+    run.terminate()
+    until(lambda: signals_of("worker") == [SIGTERM])
+
+
+def a_slow_server_gets_no_second_sigterm_as_a_leftover(d):
+    run = start(*RUN, "--kill-after=300ms", "sh", "-c", "./probe a stubborn; :", detach=os.setsid)
+    pid_of("a")
+    os.killpg(run.pid, SIGTERM)
+    assert run.wait(PATIENCE_S) == 143 and signals_of("a") == [SIGTERM] and not lives("a")
+
+
+def a_killed_group_leaves_no_daemon(d):
+    run = start(*RUN, "--kill-after=1h", "sh", "-c", "setsid ./probe daemon & ./probe a; :", detach=os.setsid)
+    assert lives("a") and lives("daemon")
+    os.killpg(run.pid, SIGKILL)
+    until(lambda: not lives("a") and not lives("daemon"))
+    assert signals_of("a") == [] and signals_of("daemon") == [SIGTERM]
+
+
+def a_program_may_leave_the_group(d):
+    run = start(*RUN, "setsid", "./probe", "a", detach=os.setsid)
+    pid_of("a")
+    os.killpg(run.pid, SIGTERM)
+    assert run.wait(PATIENCE_S) == 7
+
+
+def a_killed_witness_spares_the_program(d):
+    run = start(*RUN, "./probe", "a", detach=os.setsid)
+    witness, = set(children_of(stat(pid_of("a"))[1])) - {pid_of("a")}
+    os.kill(witness, SIGKILL)
+    assert stop(run) == 7
+
+
+def an_exit_sends_no_sighup_to_a_group_with_a_stopped_process(d):
+    script = 'sleep 99 & kill -STOP $!; "$@"; exit 3'
+    assert start("sh", "-c", script, "-", *RUN, "true", detach=os.setsid).wait(PATIENCE_S) == 3
+
+
 def the_program_gets_what_systemd_gave_to_kith(d):
     for pid in "$$", "1":
         manager = f'LISTEN_PID={pid} WATCHDOG_PID={pid} NOTIFY_SOCKET=n exec "$@" 3<probe'
@@ -424,6 +475,9 @@ CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drai
          a_drain_waits_for_a_restart_of_kithd, a_slow_log_filter_and_a_brief_job_finish,
          a_kithd_that_left_delays_a_stop_less_than_an_engine_waits, start_runs_kithd_as_long_as_the_program,
          a_signal_to_the_group_arrives_once_and_after_the_drain, the_program_gets_what_systemd_gave_to_kith,
+         the_two_signals_of_timeout_are_one_stop, a_slow_server_gets_no_second_sigterm_as_a_leftover,
+         a_killed_group_leaves_no_daemon, a_program_may_leave_the_group, a_killed_witness_spares_the_program,
+         an_exit_sends_no_sighup_to_a_group_with_a_stopped_process,
          a_program_that_outlives_sigquit_returns, so_does_a_udp_server,
          a_process_that_survives_sigkill_is_reported, leftovers_end_however_the_run_ends,
          the_service_ends_before_its_leftovers_and_a_server_keeps_its_workers,

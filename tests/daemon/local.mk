@@ -38,6 +38,7 @@ ci_scripts += \
 	%D%/monitoring.py \
 	%D%/children.py \
 	%D%/dead_servers.py \
+	%D%/signal_table.py \
 	%D%/stopping.py \
 	%D%/succession.py \
 	%D%/http_access.sh \

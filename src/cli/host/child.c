@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/host/child.h"
 
+#include "cli/host/witness.h"
+#include "client/exchange.h"
 #include <errno.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -48,13 +50,21 @@ int kith_child_start(struct kith_child *ch, const struct kith_program *program)
 void kith_child_update(struct kith_child *ch)
 {
 	while (ch->link >= 0) {
-		const ssize_t len = recv(ch->link, &ch->status, sizeof(ch->status), MSG_DONTWAIT);
+		int value;
+		const ssize_t len = recv(ch->link, &value, sizeof(value), MSG_DONTWAIT);
 
 		if (len < 0 && errno == EAGAIN)
 			return;
-		ch->has_exited = true;
-		if (len > 0)
+		if (len > 0 && value < 0) {
+			ch->answer = value;
+			ch->unanswered--;
 			continue;
+		}
+		ch->has_exited = true;
+		if (len > 0) {
+			ch->status = value;
+			continue;
+		}
 		close(ch->link);
 		ch->link = -1;
 		if (ch->keeper > 0)
@@ -62,24 +72,43 @@ void kith_child_update(struct kith_child *ch)
 	}
 }
 
-static void order(const struct kith_child *ch, int value)
+static bool order(const struct kith_child *ch, enum kith_keeper_action action, int number)
 {
-	(void)send(ch->link, &value, sizeof(value), MSG_NOSIGNAL);
+	const struct kith_keeper_order o = {action, number};
+
+	return send(ch->link, &o, sizeof(o), MSG_NOSIGNAL) > 0;
+}
+
+void kith_child_classify(struct kith_child *ch, struct kith_signal *s)
+{
+	const int64_t deadline_ms = kith_now_ms() + KITH_WITNESS_ANSWER_MS;
+
+	if (s->is_from_terminal || s->number == SIGCHLD ||
+	    !order(ch, KITH_KEEPER_CLASSIFY, s->number))
+		return;
+	ch->unanswered++;
+	while (ch->unanswered > 0 && ch->link >= 0 && kith_now_ms() < deadline_ms) {
+		kith_poll_until(&(struct pollfd){ch->link, POLLIN, 0}, 1, deadline_ms);
+		kith_child_update(ch);
+	}
+	s->is_for_group = ch->unanswered == 0 && ch->answer == KITH_KEEPER_FOR_GROUP;
 }
 
 bool kith_child_has_received(const struct kith_child *ch, const struct kith_signal *s)
 {
-	return s->is_from_terminal && (getpgid(ch->pid) == getpgrp() || getpgid(ch->pid) < 0);
+	const pid_t group = getpgid(ch->pid);
+
+	return s->is_for_group && (group == getpgrp() || group < 0);
 }
 
-void kith_child_signal(const struct kith_child *ch, int number)
+void kith_child_signal(const struct kith_child *ch, const struct kith_signal *s)
 {
-	order(ch, number);
+	order(ch, s->is_for_group ? KITH_KEEPER_SIGNAL_GROUP : KITH_KEEPER_SIGNAL, s->number);
 }
 
 void kith_child_signal_all(const struct kith_child *ch, int number)
 {
-	order(ch, -number);
+	order(ch, KITH_KEEPER_SIGNAL_ALL, number);
 }
 
 void kith_child_pass(const struct kith_child *ch, const struct kith_signal *s)
@@ -91,7 +120,7 @@ void kith_child_pass(const struct kith_child *ch, const struct kith_signal *s)
 		return;
 	}
 	if (!kith_child_has_received(ch, s))
-		kith_child_signal(ch, s->number);
+		kith_child_signal(ch, s);
 	/* From another process, SIGTTIN and SIGTTOU are commands for servers such as Gunicorn. */
 	if (s->number == SIGTSTP ||
 	    (s->is_from_terminal && (s->number == SIGTTIN || s->number == SIGTTOU)))
@@ -105,7 +134,7 @@ void kith_child_end(const struct kith_child *ch)
 
 void kith_child_release(const struct kith_child *ch)
 {
-	order(ch, KITH_KEEPER_RELEASE);
+	order(ch, KITH_KEEPER_RELEASE, 0);
 }
 
 void kith_child_wait(struct kith_child *ch)

@@ -22,6 +22,8 @@ struct kith_child {
 	int link;   /* to the keeper; -1 once the keeper has finished */
 	int status; /* the exit status, or 128 plus a signal */
 	bool has_exited;
+	unsigned unanswered; /* questions to the keeper */
+	int answer;	     /* the latest */
 };
 
 /* Returns an empty file for a program's input, or NULL with errno.
@@ -33,9 +35,12 @@ bool kith_child_rewind(FILE *input);
 int kith_child_start(struct kith_child *ch, const struct kith_program *program);
 /* Reads the keeper's reports, without waiting. */
 void kith_child_update(struct kith_child *ch);
-/* Returns true if the terminal has sent this signal to the program too. */
+/* Sets s->is_for_group. Call it once for each signal that kith receives. */
+void kith_child_classify(struct kith_child *ch, struct kith_signal *s);
+/* Returns true if the program has received this signal too, as a member of kith's group. */
 bool kith_child_has_received(const struct kith_child *ch, const struct kith_signal *s);
-void kith_child_signal(const struct kith_child *ch, int number);
+/* Signals the program. A signal for kith's group goes to the program's group. */
+void kith_child_signal(const struct kith_child *ch, const struct kith_signal *s);
 /* Signals the program and its descendants. */
 void kith_child_signal_all(const struct kith_child *ch, int number);
 /* Passes on a signal that kith has received. kith is suspended together with its program. */

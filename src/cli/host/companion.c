@@ -25,7 +25,7 @@ enum kith_exit kith_companion_start(struct kith_child *daemon, struct kith_cli *
 	const struct kith_program program = {.argv = (char *const *)(void *)argv,
 					     .output = STDERR_FILENO,
 					     .kill_after_ms = KILL_AFTER_MS,
-					     .has_helpers = true,
+					     .is_companion = true,
 					     .prepare = prepare};
 	const int error = kith_child_start(daemon, &program);
 

@@ -7,9 +7,9 @@
  *
  *	keeper to kith   an int: the program's pid, or a negative errno
  *	                 an int: the program's status, once it has exited
+ *	                 an int: the answer to KITH_KEEPER_CLASSIFY
  *	                 end of file: no process is left to wait for
- *	kith to keeper   an int: a signal for the program, a negated signal for all processes, or
- *	                 KITH_KEEPER_RELEASE
+ *	kith to keeper   a struct kith_keeper_order
  *	                 end of file, as when kith is killed: end all processes
  */
 #ifndef KITH_CLI_KEEPER_H
@@ -19,8 +19,19 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-enum { KITH_KEEPER_RELEASE = 0 /* exit, and leave the processes running */ };
-enum { KITH_CHILD_NOT_RUN = 126, KITH_CHILD_NOT_FOUND = 127 }; /* as in a shell */
+struct kith_keeper_order {
+	enum kith_keeper_action {
+		KITH_KEEPER_SIGNAL, /* the program */
+		KITH_KEEPER_SIGNAL_GROUP,
+		KITH_KEEPER_SIGNAL_ALL,
+		KITH_KEEPER_CLASSIFY, /* was kith's signal sent to its process group? */
+		KITH_KEEPER_RELEASE   /* exit, and leave the processes running */
+	} action;
+	int number;
+};
+
+enum { KITH_KEEPER_FOR_KITH = -1, KITH_KEEPER_FOR_GROUP = -2 }; /* a status is never negative */
+enum { KITH_CHILD_NOT_RUN = 126, KITH_CHILD_NOT_FOUND = 127 };	/* as in a shell */
 
 struct kith_program {
 	/* Set one of these two. A program gets its signals alone, so that it can stop its workers
@@ -31,7 +42,8 @@ struct kith_program {
 
 	int input, output;     /* 0 keeps kith's; output replaces standard error too */
 	int64_t kill_after_ms; /* from SIGTERM to SIGKILL */
-	bool has_helpers;      /* they may outlive it, which deserves no warning */
+	/* Signals to kith's group are not meant for it, and its leftovers deserve no warning. */
+	bool is_companion;
 	/* Runs in the new process, and returns false with errno. May be NULL. */
 	bool (*prepare)(const void *ctx);
 	const void *ctx;

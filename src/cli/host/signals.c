@@ -16,19 +16,46 @@ void kith_signals_fill(sigset_t *set)
 		sigdelset(set, kept[i]);
 }
 
-int kith_signals_open(const sigset_t *wanted)
+static bool is_ignored(int number)
 {
 	struct sigaction action;
+
+	return sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
+static int open_set(const sigset_t *set)
+{
+	const int fd = signalfd(-1, set, SFD_CLOEXEC | SFD_NONBLOCK);
+
+	if (fd >= 0)
+		sigprocmask(SIG_BLOCK, set, NULL);
+	return fd;
+}
+
+int kith_signals_open(const sigset_t *wanted)
+{
 	sigset_t set = *wanted;
-	int fd;
 
 	for (int number = 1; number < NSIG; number++)
-		if (sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
+		if (is_ignored(number))
 			sigdelset(&set, number);
-	fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (fd >= 0)
-		sigprocmask(SIG_BLOCK, &set, NULL);
-	return fd;
+	return open_set(&set);
+}
+
+int kith_signals_open_all(void)
+{
+	sigset_t set;
+
+	sigfillset(&set);
+	return open_set(&set);
+}
+
+bool kith_signal_is_passed_on(int number)
+{
+	sigset_t set;
+
+	kith_signals_fill(&set);
+	return sigismember(&set, number) == 1 && !is_ignored(number);
 }
 
 void kith_signals_unblock(void)
@@ -51,6 +78,7 @@ bool kith_signals_next(int fd, struct kith_signal *s)
 		s->is_from_terminal = info.ssi_code == SI_KERNEL &&
 				      (n == SIGINT || n == SIGQUIT || n == SIGTSTP ||
 				       n == SIGTTIN || n == SIGTTOU || n == SIGWINCH);
+		s->is_for_group = s->is_from_terminal;
 		if (s->sender != getpid())
 			return true;
 	}

@@ -11,7 +11,9 @@
 struct kith_signal {
 	int number;
 	pid_t sender;
-	bool is_from_terminal; /* so the whole process group has received it */
+	bool is_from_terminal;
+	bool is_for_group; /* kith's whole process group has received it; see kith_child_classify()
+			    */
 };
 
 /* Fills the set with the signals that can be passed to another process. */
@@ -19,6 +21,10 @@ void kith_signals_fill(sigset_t *set);
 /* Blocks the signals, and returns their descriptor, or -1 with errno. An ignored signal stays
  * ignored, as nohup(1) requires. */
 int kith_signals_open(const sigset_t *wanted);
+/* The same for every signal, even an ignored one. */
+int kith_signals_open_all(void);
+/* Returns false for an ignored signal, and for one that kith_signals_fill() omits. */
+bool kith_signal_is_passed_on(int number);
 void kith_signals_unblock(void);
 /* Returns false if no signal is pending. Skips those that this process caused, such as SIGPIPE. */
 bool kith_signals_next(int fd, struct kith_signal *s);

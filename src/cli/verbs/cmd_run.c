@@ -27,6 +27,7 @@ enum {
 	KILL_AFTER_MS = 10000,
 	RESTART_MS = 3000,  /* a drain waits at least so long for a kithd that has gone */
 	QUIT_MS = 5000,     /* a program that still serves so long after SIGQUIT is not stopping */
+	TWIN_MS = 500,      /* between the two signals of timeout(1) */
 	RETRY_MS = 250,     /* when kithd is not there: so long, and twice as long each time */
 	ABSENT_MAX_MS = 1000, /* a kithd that returns waits two seconds for its clients */
 	RETRY_MAX_MS = 5000
@@ -58,7 +59,8 @@ struct run {
 	bool is_registered, was_registered;
 	bool is_refused;             /* at its first try, or `daemon` has exited: the command is ended */
 	int64_t try_ms, retry_ms;    /* when it is tried again; how long after that */
-	int stop;                    /* the signal that ends it, once it came; sent at: */
+	int64_t twin_until_ms;       /* see is_twin() */
+	struct kith_signal stop;     /* the signal that ends it, once it came; sent at: */
 	int64_t stop_ms;             /* INT64_MAX: it is sent */
 	int64_t drain_until_ms;      /* the drain is repeated until then; 0: none is due */
 	int64_t lost_ms;             /* when the connection ended */
@@ -174,7 +176,7 @@ static void lose(struct run *run)
 	run->is_registered = false;
 	run->try_ms = kith_now_ms() + RETRY_MS;
 	run->lost_ms = kith_now_ms();
-	if (run->stop != 0 || kith_args_has(run->args, "start"))
+	if (run->stop.number != 0 || kith_args_has(run->args, "start"))
 		return;
 	kith_cli_say(run->c,
 		     "kith: lost the connection to kithd; %s will be registered again when kithd is back",
@@ -273,15 +275,33 @@ static bool keeps_drains_apart(const struct run *run)
 static void note_stop_sent(struct run *run)
 {
 	run->stop_ms = INT64_MAX;
-	run->resume_ms = run->stop == SIGQUIT ? kith_now_ms() + QUIT_MS : INT64_MAX;
+	run->resume_ms = run->stop.number == SIGQUIT ? kith_now_ms() + QUIT_MS : INT64_MAX;
+}
+
+/* timeout(1) signals kith and then its group, which is one request to stop. */
+static bool is_twin(const struct run *run, const struct kith_signal *s)
+{
+	return s->number == run->stop.number && s->sender == run->stop.sender &&
+	       s->is_for_group != run->stop.is_for_group && kith_now_ms() < run->twin_until_ms;
+}
+
+static void take_twin(struct run *run, const struct kith_signal *s)
+{
+	run->twin_until_ms = 0;
+	run->stop.is_for_group = true;
+	if (kith_child_has_received(&run->child, s))
+		note_stop_sent(run);
+	else if (s->is_for_group && run->stop_ms == INT64_MAX)
+		kith_child_signal(&run->child, s);
 }
 
 /* The first signal drains. A later one skips the grace, and a repeated one also reaches the program's
  * descendants, because a shell that waits for a server may pass nothing on. */
 static void take_stop(struct run *run, const struct kith_signal *s)
 {
-	const bool is_first = run->stop == 0, has_received = kith_child_has_received(&run->child, s);
-	const bool is_repeated = run->stop == s->number && run->stop_ms == INT64_MAX;
+	const bool is_first = run->stop.number == 0, has_received = kith_child_has_received(&run->child, s);
+	const bool is_repeated = run->stop.number == s->number && run->stop_ms == INT64_MAX;
+	const bool is_group_waiting = run->stop.is_for_group && run->stop_ms != INT64_MAX;
 	/* kithd may have left for good, and a container engine allows only ten seconds for the stop. */
 	const int64_t wait_ms = run->grace_ms > RESTART_MS ? run->grace_ms : RESTART_MS;
 
@@ -289,7 +309,8 @@ static void take_stop(struct run *run, const struct kith_signal *s)
 	run->drain_until_ms = 0;
 	if (is_first && run->was_registered && !run->is_refused)
 		run->drain_until_ms = (run->is_registered ? kith_now_ms() : run->lost_ms) + wait_ms;
-	run->stop = s->number;
+	run->stop = *s;
+	run->stop.is_for_group |= is_group_waiting;
 	if (has_received) {
 		note_stop_sent(run);
 	} else if (is_repeated && s->number != SIGQUIT) {
@@ -298,6 +319,7 @@ static void take_stop(struct run *run, const struct kith_signal *s)
 	}
 	if (run->drain_until_ms != 0)
 		try_to_drain(run);
+	run->twin_until_ms = kith_now_ms() + TWIN_MS;
 }
 
 /* SIGQUIT may not end the program, so it displaces neither another stop nor an operator's drain. */
@@ -305,8 +327,8 @@ static bool is_stop(const struct run *run, int number)
 {
 	if (number != SIGQUIT)
 		return kith_signal_is_stop(number);
-	return run->stop == SIGQUIT ||
-	       (run->stop == 0 && (!is_drained_by_operator(run) || keeps_drains_apart(run)));
+	return run->stop.number == SIGQUIT ||
+	       (run->stop.number == 0 && (!is_drained_by_operator(run) || keeps_drains_apart(run)));
 }
 
 /* nginx takes SIGQUIT for a stop, but Java prints its threads and goes on. An undrain keeps the results
@@ -320,7 +342,7 @@ static void resume(struct run *run)
 	if (run->is_registered && !(keeps_drains_apart(run) && set_drain(run, false)) &&
 	    !is_drained_by_operator(run))
 		lose(run);
-	run->stop = 0;
+	run->stop.number = 0;
 }
 
 /* No client would find the program again, so its supervisor must see an exit. */
@@ -341,14 +363,14 @@ static int64_t step(struct run *run)
 	if (run->drain_until_ms != 0)
 		return run->try_ms;
 	if (kith_now_ms() >= run->stop_ms) {
-		kith_child_signal(&run->child, run->stop);
+		kith_child_signal(&run->child, &run->stop);
 		note_stop_sent(run);
 	}
 	if (kith_now_ms() >= run->resume_ms)
 		resume(run);
-	if (run->daemon.has_exited && run->stop == 0 && !run->is_refused)
+	if (run->daemon.has_exited && run->stop.number == 0 && !run->is_refused)
 		end_without_daemon(run);
-	if (run->stop != 0 || run->is_registered || run->is_refused)
+	if (run->stop.number != 0 || run->is_registered || run->is_refused)
 		return run->stop_ms < run->resume_ms ? run->stop_ms : run->resume_ms;
 	if (kith_now_ms() < run->try_ms)
 		return run->try_ms;
@@ -378,7 +400,10 @@ static void loop(struct run *run)
 		if (p[0].revents != 0)
 			lose(run);
 		while (kith_signals_next(run->signals, &s)) {
-			if (is_stop(run, s.number))
+			kith_child_classify(&run->child, &s);
+			if (is_twin(run, &s))
+				take_twin(run, &s);
+			else if (is_stop(run, s.number))
 				take_stop(run, &s);
 			else
 				kith_child_pass(&run->child, &s);
