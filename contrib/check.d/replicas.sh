@@ -6,7 +6,7 @@
 
 . "${top_srcdir:?}/tests/install/lib.sh"
 : "${work:?}"
-needs_tools "the recipes run in pods" catatonit
+needs_tools "the recipes run in pods" catatonit iptables
 . "$top_srcdir/tests/install/engine.sh"
 
 page=$top_srcdir/man/kith-containers.7
@@ -24,20 +24,33 @@ add_bridge() {
 		mkdir -p engine/networks && cat >engine/networks/podman.conflist <<CONF
 {"cniVersion": "0.4.0", "name": "podman", "plugins": [{"type": "bridge", "bridge": "pods", "isGateway": true,
  "ipam": {"type": "host-local", "dataDir": "$work/engine/leases", "routes": [{"dst": "0.0.0.0/0"}],
-          "ranges": [[{"subnet": "192.0.2.0/24", "gateway": "192.0.2.1"}]]}}]}
+          "ranges": [[{"subnet": "192.0.2.0/24", "gateway": "192.0.2.1"}]]}},
+ {"type": "portmap", "capabilities": {"portMappings": true}}]}
 CONF
 }
 
 build_images() {
 	commands DESCRIPTION | follow && mkdir -p app/root web && mkdir -m 1777 app/root/tmp &&
 		cc -static -o app/root/webd "$top_srcdir/tests/install/webd.c" &&
-		printf 'FROM scratch\nCOPY root /\nUSER 1000:1000\n' >app/Containerfile &&
-		grep -E '^(FROM|COPY) ' "$page" >web/Containerfile &&
-		engine build -t my-application app && engine build --pull=never -t web web
+		printf 'FROM scratch\nCOPY root /\nUSER 1000:1000\nENTRYPOINT ["/webd"]\n' >app/Containerfile &&
+		grep -E '^(FROM|COPY|ENTRYPOINT) ' "$page" >web/Containerfile &&
+		engine build -t my-application app && engine build --pull=never -t web web &&
+		echo 'STOPSIGNAL SIGWINCH' >>web/Containerfile && engine build --pull=never -t winch web
 }
 
 start_inside() { commands 'IN ONE CONTAINER' | follow; }
 stop_inside() { engine stop "$name"; }
+
+start_winch() { commands 'IN ONE CONTAINER' | sed 's/web kith run/winch kith run --stop-signal WINCH/' | follow; }
+stop_winch() { stop_inside; }
+
+start_published() {
+	gossip=1548${name#web-} outer=1808${name#web-}
+	ports="-p $gossip:5484/udp -p $gossip:5484 -p $outer:8080 -e KITHD_NETWORK_ADVERTISE=192.0.2.1:$gossip"
+	options=$(sed -n "s/.*: \(--service web:\)18080\(.*\)\.$/\1$outer\2/p" "$page")
+	commands 'IN ONE CONTAINER' | sed "s|run -d|& $ports|; s/--service web:8080 --ready-tcp/$options/" | follow
+}
+stop_published() { stop_inside; }
 
 # The page's commands create the pod, start the sidecar, start the application, and stop all three.
 # The three pods differ in the order of their starts and stops.
@@ -78,6 +91,10 @@ runs_checks() {
 		engine exec web-1-app kith register web:8080 --id checked --check-http http://127.0.0.1:8080/ &&
 		kith wait 'service web==4' && engine exec web-1-app kith deregister checked && kith wait 'service web==3'
 }
+starts_without_seed() {
+	commands 'IN ONE CONTAINER' | sed 's|run -d|run --rm --network none -e KITHD_NETWORK_LISTEN=127.0.0.1|; s|/webd|kith --version|' |
+		follow >lonely.log 2>&1 && grep 'kithd is not ready after 10s' lonely.log
+}
 has_no_failed_member() { kith wait 'members==1' && ! grep -F member.failed host.log; }
 
 need "the archive builds" sh "$top_srcdir/contrib/dist/archive"
@@ -89,7 +106,7 @@ need "and runs it" kith wait ready --for 30s
 need "the images build without a registry" build_images
 diag "the image has $(engine image inspect -f '{{.Size}}' kith) bytes"
 
-for recipe in inside pod pair; do
+for recipe in inside winch published pod pair; do
 	for number in 1 2 3; do
 		name=web-$number
 		need "$recipe: $name starts" add $recipe $number
@@ -108,4 +125,5 @@ for recipe in inside pod pair; do
 	done
 	check "$recipe: no member failed" has_no_failed_member
 done
+check "the program starts even if no seed answers" starts_without_seed
 done_testing

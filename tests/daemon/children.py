@@ -138,14 +138,27 @@ def an_ignored_signal_stays_ignored(d):
 
 
 def a_stop_drains_first(d):
-    for number in SIGTERM, SIGINT, SIGQUIT:
-        run = start(*RUN, "--grace=1h", "./probe", number.name)
+    for number in SIGTERM, SIGINT, SIGQUIT, signal.SIGWINCH:
+        run = start(*RUN, "--grace=1h", "--stop-signal=WINCH", "./probe", number.name)
         pid_of(number.name)
         d.shows("passing")
         run.send_signal(number)
         d.shows("drained")
         assert stop(run) == 7 and signals_of(number.name) == [SIGTERM]
         d.shows()
+
+
+def another_stop_signal_arrives_unchanged(d):
+    for name, number in ("SIGUSR1", SIGUSR1), ("hup", SIGHUP), ("1", SIGHUP), ("40", 40):
+        run = start(*RUN, f"--stop-signal={name}", "./probe", name)
+        pid_of(name)
+        d.shows("passing")
+        run.send_signal(number)
+        until(lambda: signals_of(name) == [number])
+        d.shows("drained")
+        assert stop(run) == 7
+    for name in "KILL", "9", "0", "1x", "999":
+        assert f"'{name}' is not a stop signal" in d.kith(*RUN[1:], f"--stop-signal={name}", "true", code=2)
 
 
 def a_program_that_outlives_sigquit_returns(d):
@@ -224,7 +237,8 @@ def a_signal_to_the_group_arrives_once_and_after_the_drain(d):
 
 
 def the_two_signals_of_timeout_are_one_stop(d):
-    run = start(*RUN, "--grace=1h", "sh", "-c", "./probe worker & exec ./probe a stubborn", detach=os.setsid)
+    script = "./probe worker & exec ./probe a stubborn"
+    run = start(*RUN, "--grace=1h", "sh", "-c", script, detach=os.setsid)
     assert lives("a") and lives("worker")
     d.shows("passing")
     d.process.send_signal(signal.SIGSTOP)  # holds kith in its drain, so the kernel cannot merge the two
@@ -248,7 +262,8 @@ def a_slow_server_gets_no_second_sigterm_as_a_leftover(d):
 
 
 def a_killed_group_leaves_no_daemon(d):
-    run = start(*RUN, "--kill-after=1h", "sh", "-c", "setsid ./probe daemon & ./probe a; :", detach=os.setsid)
+    script = "setsid ./probe daemon & ./probe a; :"
+    run = start(*RUN, "--kill-after=1h", "sh", "-c", script, detach=os.setsid)
     assert lives("a") and lives("daemon")
     os.killpg(run.pid, SIGKILL)
     until(lambda: not lives("a") and not lives("daemon"))
@@ -281,7 +296,8 @@ def the_program_gets_what_systemd_gave_to_kith(d):
         assert start("sh", "-c", manager, "-", *RUN, "sh", "-c", program).wait(PATIENCE_S) == 0
 
 
-def start_runs_kithd_as_long_as_the_program(d):
+def replicas(d):
+    """Returns a function that starts a replica with its own kithd."""
     user = ["unshare", "--map-user=1000", "env", "-u", "KITH_SOCKET"]
     if subprocess.run([*user, "true"], capture_output=True).returncode != 0:
         raise Skip("no user namespace can be made")
@@ -289,12 +305,27 @@ def start_runs_kithd_as_long_as_the_program(d):
     pathlib.Path("ticket").touch(0o600)
     pathlib.Path("ticket").write_text(d.kith("-q", "ticket", "-a", "test.authority"))
 
-    def replica(name, ticket="ticket"):
+    def replica(name, ticket="ticket", seed=seed, program=("./probe",)):
         places = [f"XDG_{kind}={d.home}/{name}" for kind in ("RUNTIME_DIR", "STATE_HOME", "CONFIG_HOME")]
         return start(*user, *places, f"KITHD_NODE_NAME={name}", f"KITHD_CLUSTER_SEED={seed}",
                      "KITHD_NETWORK_LISTEN=127.0.0.9:0", "KITHD_DNS_LISTEN=127.0.0.9:0",
-                     *RUN, "--start", ticket, "./probe", name)
+                     *RUN, "--start", ticket, *program, name)
 
+    return replica
+
+
+def start_waits_for_answers_but_not_after_a_stop(d):
+    replica = replicas(d)
+    d.kith("register", "db:5432")
+    assert replica("eager", program=("sh", "-c", "kith services db >found")).wait(PATIENCE_S) == 0
+    assert ":5432" in text("found")
+    run = replica("lonely", seed="127.0.0.9:1")
+    until(lambda: os.path.exists("lonely/kith/kithd.sock"))
+    assert stop(run) == 143 and not text("lonely.pid")
+
+
+def start_runs_kithd_as_long_as_the_program(d):
+    replica = replicas(d)
     for name, status, end in (("stopped", 7, lambda: run.terminate()),
                               ("killed", -SIGKILL, lambda: run.kill()),
                               ("alone", 3, lambda: d.kith("-s", "alone/kith/kithd.sock", "leave"))):
@@ -306,7 +337,7 @@ def start_runs_kithd_as_long_as_the_program(d):
         d.kith("wait", f"member {name} left")
         assert signals_of(name) == [SIGTERM]
     assert "cannot reach" not in text("err") and "left processes" not in text("err")
-    assert replica("refused", "missing").wait(PATIENCE_S) == 3
+    assert replica("refused", "missing").wait(PATIENCE_S) == 3 and not text("refused.pid")
 
 
 def leftovers_end_however_the_run_ends(d):
@@ -476,8 +507,9 @@ CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drai
          a_kithd_that_left_delays_a_stop_less_than_an_engine_waits, start_runs_kithd_as_long_as_the_program,
          a_signal_to_the_group_arrives_once_and_after_the_drain, the_program_gets_what_systemd_gave_to_kith,
          the_two_signals_of_timeout_are_one_stop, a_slow_server_gets_no_second_sigterm_as_a_leftover,
-         a_killed_group_leaves_no_daemon, a_program_may_leave_the_group, a_killed_witness_spares_the_program,
-         an_exit_sends_no_sighup_to_a_group_with_a_stopped_process,
+         a_killed_group_leaves_no_daemon, a_program_may_leave_the_group,
+         an_exit_sends_no_sighup_to_a_group_with_a_stopped_process, another_stop_signal_arrives_unchanged,
+         start_waits_for_answers_but_not_after_a_stop, a_killed_witness_spares_the_program,
          a_program_that_outlives_sigquit_returns, so_does_a_udp_server,
          a_process_that_survives_sigkill_is_reported, leftovers_end_however_the_run_ends,
          the_service_ends_before_its_leftovers_and_a_server_keeps_its_workers,

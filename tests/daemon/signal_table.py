@@ -11,6 +11,7 @@ import contextlib
 import itertools
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -75,12 +76,13 @@ class Job:
     def __init__(self, prefix, target, wrapper):
         self.home = tempfile.mkdtemp(dir=".")
         self.target = target
-        self.names = [name for name in ("program", "server", "worker", "daemon") if name in WRAPPERS[wrapper]]
+        self.names = re.findall(r"probe (\w+)", WRAPPERS[wrapper])
         self.keyboard, self.terminal = os.openpty()
         words = ["setsid", *["--ctty"] * target.startswith(("key", "terminal")), "env", "--default-signal",
                  *["nohup"] * (wrapper == "nohup"), *prefix, "sh", "-c", WRAPPERS[wrapper]]
         with open(f"{self.home}/err", "w") as err:
-            self.process = subprocess.Popen(words, cwd=self.home, stdin=self.terminal, stdout=err, stderr=err)
+            self.process = subprocess.Popen(words, cwd=self.home, stdin=self.terminal,
+                                            stdout=err, stderr=err)
         until(lambda: all(map(self.log, self.names)) and
               (not prefix or "is registered" in text(f"{self.home}/err")))
         self.pids = sorted(tree(self.process.pid))

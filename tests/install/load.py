@@ -22,9 +22,10 @@ while not os.path.exists(sys.argv[1]):
         rows = json.loads(get("http://127.0.0.1:8500/v1/health/service/web?passing"))
         expiry = time.monotonic() + CACHE_S
     sent += 1
-    address = rows[sent % len(rows)]["Node"]["Address"]
+    row = rows[sent % len(rows)]
+    address = f'{row["Node"]["Address"]}:{row["Service"]["Port"]}'
     try:
-        get(f"http://{address}:8080/")
+        get(f"http://{address}/")
         servers.add(address)
     except OSError as error:
         failed += 1

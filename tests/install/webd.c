@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* A server on port 8080 for images without a C library. It exits with 0 at SIGTERM, at once. */
+/* A server on port 8080 for images without a C library. It exits with 0 at SIGTERM or SIGWINCH, at
+ * once. */
 #include <netinet/in.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -18,6 +19,7 @@ int main(void)
 	const int server = socket(AF_INET, SOCK_STREAM, 0);
 
 	(void)signal(SIGTERM, stop);
+	(void)signal(SIGWINCH, stop);
 	if (bind(server, (const struct sockaddr *)&any, sizeof(any)) != 0 ||
 	    listen(server, 64) != 0)
 		return 1;

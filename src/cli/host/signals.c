@@ -3,6 +3,8 @@
 
 #include "client/exchange.h"
 #include <limits.h>
+#include <stdlib.h>
+#include <strings.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -99,6 +101,24 @@ void kith_signals_obey(int number)
 bool kith_signal_is_stop(int number)
 {
 	return number == SIGTERM || number == SIGINT || number == SIGQUIT;
+}
+
+int kith_signal_scan_stop(const char *text)
+{
+	static const struct {
+		const char *name;
+		int number;
+	} known[] = {{"HUP", SIGHUP},	{"INT", SIGINT},   {"QUIT", SIGQUIT},	{"TERM", SIGTERM},
+		     {"USR1", SIGUSR1}, {"USR2", SIGUSR2}, {"WINCH", SIGWINCH}, {"PWR", SIGPWR}};
+	const char *name = strncasecmp(text, "SIG", 3) == 0 ? text + 3 : text;
+	char *end;
+	const long number = strtol(text, &end, 10);
+
+	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
+		if (strcasecmp(name, known[i].name) == 0 ||
+		    (*end == '\0' && number == known[i].number))
+			return known[i].number;
+	return *end == '\0' && number >= SIGRTMIN && number <= SIGRTMAX ? (int)number : 0;
 }
 
 void kith_poll_until(struct pollfd *fds, nfds_t count, int64_t deadline_ms)

@@ -32,6 +32,8 @@ bool kith_signals_next(int fd, struct kith_signal *s);
 void kith_signals_obey(int number);
 /* Returns true for SIGTERM, SIGINT and SIGQUIT. */
 bool kith_signal_is_stop(int number);
+/* Reads a number, or a name such as WINCH or SIGWINCH. Returns 0 unless it can request a stop. */
+int kith_signal_scan_stop(const char *text);
 /* Like poll(), with a deadline of kith_now_ms(). It may return earlier. */
 void kith_poll_until(struct pollfd *fds, nfds_t count, int64_t deadline_ms);
 

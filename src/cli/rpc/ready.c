@@ -157,6 +157,7 @@ void kith_ready_report(struct kith_ready *r, const char *service)
 	fprintf(r->cli->err,
 		"kith: %s is not registered after %llds, because nothing accepts connections at "
 		"%s; "
-		"if the program listens elsewhere, correct the port or --addr\n",
+		"if the program listens elsewhere, correct the port or --addr; "
+		"behind a published port, replace --ready-tcp with a check of the inner port\n",
 		service, (long long)(waited_ms / 1000), list);
 }

@@ -27,6 +27,8 @@ enum {
 	KILL_AFTER_MS = 10000,
 	RESTART_MS = 3000,  /* a drain waits at least so long for a kithd that has gone */
 	QUIT_MS = 5000,     /* a program that still serves so long after SIGQUIT is not stopping */
+	START_MS = 10000,   /* the program waits so long for the kithd of --start */
+	START_ASK_MS = 25,
 	TWIN_MS = 500,      /* between the two signals of timeout(1) */
 	RETRY_MS = 250,     /* when kithd is not there: so long, and twice as long each time */
 	ABSENT_MAX_MS = 1000, /* a kithd that returns waits two seconds for its clients */
@@ -38,6 +40,7 @@ static const struct kith_flag kith_run_flags[] = {
 	KITH_DEFINE_FLAGS
 	{"ready-tcp", 0, NULL, "register once the port accepts a connection"},
 	{"grace", 'g', "DUR", "delay between the drain and the signal (default 0s)"},
+	{"stop-signal", 0, "SIGNAL", "also drain at this signal, such as WINCH"},
 	{"kill-after", 0, "DUR", "time for leftover processes to exit (default 10s)"},
 	{"start", 0, "FILE", "join with this ticket, and also run kithd"},
 	{NULL, 0, NULL, NULL},
@@ -49,6 +52,7 @@ struct run {
 	char name[KITH_DEFINE_NAME_MAX];
 	unsigned long port;          /* 0: none */
 	int64_t grace_ms;
+	int stop_signal;             /* of --stop-signal, or 0 */
 	bool wants_port;             /* --ready-tcp, and it is not open yet */
 	struct kith_ready ready;
 	struct kith_program program;
@@ -73,6 +77,7 @@ struct run {
 static enum kith_exit read_flags(struct run *run)
 {
 	const char *service = kith_args_get(run->args, "service");
+	const char *stop_signal = kith_args_get(run->args, "stop-signal");
 	enum kith_exit got;
 
 	if (run->c->json)
@@ -91,6 +96,11 @@ static enum kith_exit read_flags(struct run *run)
 	if (run->wants_port && run->port == 0)
 		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage", "use --service NAME:PORT",
 				     "--ready-tcp: no port to wait for");
+	run->stop_signal = stop_signal != NULL ? kith_signal_scan_stop(stop_signal) : 0;
+	if (stop_signal != NULL && run->stop_signal == 0)
+		return kith_cli_fail(run->c, KITH_EXIT_USAGE, "usage",
+				     "use HUP, USR1, USR2, WINCH, PWR or a real-time signal's number",
+				     "--stop-signal: '%s' is not a stop signal", stop_signal);
 	got = kith_args_duration(run->c, run->args, "grace", &run->grace_ms);
 	if (got != KITH_EXIT_YES)
 		return got;
@@ -326,7 +336,7 @@ static void take_stop(struct run *run, const struct kith_signal *s)
 static bool is_stop(const struct run *run, int number)
 {
 	if (number != SIGQUIT)
-		return kith_signal_is_stop(number);
+		return kith_signal_is_stop(number) || number == run->stop_signal;
 	return run->stop.number == SIGQUIT ||
 	       (run->stop.number == 0 && (!is_drained_by_operator(run) || keeps_drains_apart(run)));
 }
@@ -345,12 +355,17 @@ static void resume(struct run *run)
 	run->stop.number = 0;
 }
 
+static enum kith_exit fail_without_daemon(struct run *run, const char *outcome)
+{
+	return kith_cli_fail(run->c, KITH_EXIT_UNREACHABLE, "daemon_gone", "see its messages above",
+			     "kithd exited with status %d, so %s was %s", run->daemon.status,
+			     run->program.argv[0], outcome);
+}
+
 /* No client would find the program again, so its supervisor must see an exit. */
 static void end_without_daemon(struct run *run)
 {
-	kith_cli_fail(run->c, KITH_EXIT_UNREACHABLE, "daemon_gone", "see its messages above",
-		      "kithd exited with status %d, so %s was stopped", run->daemon.status,
-		      run->program.argv[0]);
+	fail_without_daemon(run, "stopped");
 	run->is_refused = true;
 	kith_child_end(&run->child);
 }
@@ -430,9 +445,60 @@ static bool take_over_variables(const void *kith_pid)
 	return unsetenv("LISTEN_PIDFDID") == 0; /* optional, and it would name kith too */
 }
 
+/* Returns a stop signal that has arrived, or 0. Other signals stay pending for the program. */
+static int pending_stop(const struct run *run)
+{
+	sigset_t pending;
+
+	sigpending(&pending);
+	for (int number = 1; number < NSIG; number++)
+		if (sigismember(&pending, number) == 1 && is_stop(run, number))
+			return number;
+	return 0;
+}
+
+static bool is_daemon_ready(const struct run *run)
+{
+	struct kith_cli cli = *run->c;
+	struct kith_reply r;
+	bool is_ready;
+
+	cli.timeout_ms = TIMEOUT_MS;
+	is_ready = kith_ask_try(&cli, "kith.ready", NULL, NULL, &r);
+	kith_reply_fini(&r);
+	return is_ready;
+}
+
+/* A program may look up its database at once, but must also start while the seeds are down. */
+static enum kith_exit start_daemon(struct run *run, const char *file)
+{
+	const int64_t deadline_ms = kith_now_ms() + START_MS;
+
+	if (kith_companion_start(&run->daemon, run->c, file) != KITH_EXIT_YES)
+		return run->c->failure.exit;
+	do {
+		const int stop = pending_stop(run);
+
+		if (stop != 0)
+			return (enum kith_exit)(128 + stop);
+		if (run->daemon.has_exited)
+			return fail_without_daemon(run, "not started");
+		if (is_daemon_ready(run))
+			return KITH_EXIT_YES;
+		(void)poll(&(struct pollfd){run->daemon.link, POLLIN, 0}, 1, START_ASK_MS);
+		kith_child_update(&run->daemon);
+	} while (kith_now_ms() < deadline_ms);
+	fprintf(run->c->err,
+		"kith: kithd is not ready after %ds, so %s starts while lookups still fail; "
+		"see kith status\n",
+		START_MS / 1000, run->program.argv[0]);
+	return KITH_EXIT_YES;
+}
+
 static enum kith_exit start(struct run *run)
 {
 	const char *file = kith_args_get(run->args, "start");
+	enum kith_exit got;
 	sigset_t all;
 	int error;
 
@@ -440,8 +506,9 @@ static enum kith_exit start(struct run *run)
 	run->signals = kith_signals_open(&all);
 	if (run->signals < 0)
 		return kith_cli_fail_errno(run->c, errno, NULL, "cannot receive signals");
-	if (file != NULL && kith_companion_start(&run->daemon, run->c, file) != KITH_EXIT_YES)
-		return run->c->failure.exit;
+	got = file != NULL ? start_daemon(run, file) : KITH_EXIT_YES;
+	if (got != KITH_EXIT_YES)
+		return got;
 	error = kith_child_start(&run->child, &run->program);
 	if (error == 0)
 		return KITH_EXIT_YES;
