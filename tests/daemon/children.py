@@ -270,6 +270,15 @@ def a_killed_group_leaves_no_daemon(d):
     assert signals_of("a") == [] and signals_of("daemon") == [SIGTERM]
 
 
+def sigcont_to_kith_resumes_a_stopped_group(d):
+    run = start(*RUN, "sh", "-c", "./probe a; :", detach=os.setsid)
+    server = pid_of("a")
+    os.killpg(run.pid, signal.SIGSTOP)
+    until(lambda: stat(server)[0] == "T")
+    run.send_signal(SIGCONT)
+    until(lambda: stat(server)[0] == "S")
+
+
 def a_program_may_leave_the_group(d):
     run = start(*RUN, "setsid", "./probe", "a", detach=os.setsid)
     pid_of("a")
@@ -508,6 +517,7 @@ CASES = [every_signal_is_passed_on, an_ignored_signal_stays_ignored, a_stop_drai
          a_signal_to_the_group_arrives_once_and_after_the_drain, the_program_gets_what_systemd_gave_to_kith,
          the_two_signals_of_timeout_are_one_stop, a_slow_server_gets_no_second_sigterm_as_a_leftover,
          a_killed_group_leaves_no_daemon, a_program_may_leave_the_group,
+         sigcont_to_kith_resumes_a_stopped_group,
          an_exit_sends_no_sighup_to_a_group_with_a_stopped_process, another_stop_signal_arrives_unchanged,
          start_waits_for_answers_but_not_after_a_stop, a_killed_witness_spares_the_program,
          a_program_that_outlives_sigquit_returns, so_does_a_udp_server,

@@ -234,14 +234,16 @@ static void pass_unordered(struct keeper *k, bool takes_orders)
 
 static void classify(struct keeper *k, int number)
 {
+	/* Any SIGCONT undoes the keeper's SIGSTOP, or the program's workers would stay stopped. */
+	const bool resumes = number == SIGCONT && k->is_group_stopped;
 	bool is_for_group;
 
+	if (resumes && k->witness.pid > 0)
+		kill(k->witness.pid, SIGCONT);
 	kith_witness_sync(&k->witness, number);
 	if (k->witness.is_inside)
 		reap(k); /* the keeper's own copy may have come meanwhile */
-	/* Any SIGCONT undoes the keeper's SIGSTOP, or the program's workers would stay stopped. */
-	is_for_group = kith_witness_take(&k->witness, number) ||
-		       (number == SIGCONT && k->is_group_stopped);
+	is_for_group = kith_witness_take(&k->witness, number) || resumes;
 	report(k, is_for_group ? KITH_KEEPER_FOR_GROUP : KITH_KEEPER_FOR_KITH);
 	if (is_for_group && number == SIGTERM && !k->witness.is_inside)
 		find_group(k, &k->terminated);
