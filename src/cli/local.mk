@@ -77,6 +77,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/ssh/first_host.h \
 	%D%/admission/ssh/host_steps.c \
 	%D%/admission/ssh/host_steps.h \
+	%D%/admission/ssh/host_warnings.c \
+	%D%/admission/ssh/host_warnings.h \
 	%D%/admission/ssh/peer_acceptance.c \
 	%D%/admission/ssh/peer_acceptance.h \
 	%D%/admission/ssh/remote.c \

@@ -70,8 +70,6 @@ def question():
 def omissions():
     a = found(Clock("all"), "a", "--days", "3650")
     a.start()
-    said = [a.kith("--json", "renew", "a").stderr for _ in range(2)]
-    check("a renewal that shortens a long certificate warns", "--days" in said[0] and not said[1], said)
     a.kith("init", "staging", "--no-member", "--seed", "127.0.0.1:1", "-a", "staging")
     check("renew --all fails through another cluster", not a.ask("renew", "--all", "-a", "staging")["ok"])
     check("a change of keys has a JSON answer", a.ask("key", "copy", "staging", "-a", "staging")["ok"])

@@ -221,7 +221,8 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			     flag);
 	kith_cli_say(c, "Such a certificate lasts ten years, so revoke a host when you discard it.");
 	if (m != NULL && m->days == KITH_ADMIT_DAYS_ANY)
-		kith_cli_say(c, "This host's lasts about a year. Once kithd runs: kith renew --all --days 3650");
+		kith_cli_say(c, "This host's lasts about a year. Once kithd runs: kith renew %s --days 3650",
+			     m->name);
 	return KITH_EXIT_YES;
 }
 

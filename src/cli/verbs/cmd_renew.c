@@ -43,7 +43,7 @@ static const struct kith_flag kith_renew_flags[] = {
 	{"no-external", 0, NULL, "withdraw --external"},
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
-	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
+	{"days", 'd', "N", "lifetime in days (default 370 to 400, or its later end)"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -131,6 +131,7 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	m->is_renewal = true;
 	m->services = s->services;
 	m->zone = old->zone;
+	m->former_end_s = old->not_after;
 	m->external |= (old->rights & ~m->withheld & KITH_RIGHT_EXTERNAL) != 0 &&
 		       !kith_args_has(r->a, "no-external");
 	m->withheld |= (uint8_t)~old->rights;
@@ -189,8 +190,7 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 	renewed = kith_admit_certificate(&s->file);
 	s->widened = kith_limits_warn(r->c, old->cert.name, kith_limits_of_host(&old->cert),
 				      kith_limits_of_host(&renewed));
-	if (!kith_admit_warn_shorter(r->c, &s->what, old->cert.not_after))
-		explain_date(r, &old->cert, renewed.not_after);
+	explain_date(r, &old->cert, renewed.not_after);
 	if (s->leaves_ticket)
 		kith_vouch_warn_leaves_ticket(r->c, old->cert.name, old->cert.identity, old->issuer);
 	return got;

@@ -94,19 +94,6 @@ const char *kith_admit_date(uint32_t unix_s, char date[KITH_DATE_TEXT])
 	return kith_date_format(unix_s * INT64_C(1000), KITH_DATE_DAY, date);
 }
 
-bool kith_admit_warn_shorter(struct kith_cli *c, const struct kith_admit *m, uint32_t former_end_s)
-{
-	char date[KITH_DATE_TEXT];
-
-	if (m->days != KITH_ADMIT_DAYS_ANY || m->not_after != 0 ||
-	    former_end_s <= (int64_t)time(NULL) + KITH_ADMIT_DAYS * INT64_C(86400))
-		return false;
-	fprintf(c->err, "kith: warning: %s gets an earlier date: its certificate lasted until %s\n"
-			"      For more than the default of about a year, renew it with --days.\n",
-		m->name, kith_admit_date(former_end_s, date));
-	return true;
-}
-
 void kith_admit_protect_output(void)
 {
 	struct stat st;

@@ -14,9 +14,6 @@ enum kith_exit kith_admit_words(struct kith_cli *c, const struct kith_args *a, c
  * when and for whom it is good. Shared with renew. */
 enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, const struct kith_idfile *f,
 				kith_limit_set widened);
-/* Warns, even with --quiet or --json, if the default lifetime replaces a longer certificate. Returns
- * whether it did. */
-bool kith_admit_warn_shorter(struct kith_cli *c, const struct kith_admit *m, uint32_t former_end_s);
 /* Reads all of standard input; CONFIG if it has `room` bytes or more. */
 enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len);
 enum { KITH_DATE_TEXT = 16 };

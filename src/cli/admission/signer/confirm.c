@@ -144,6 +144,7 @@ static enum kith_exit undo_replay(struct kith_cli *c, const struct kith_confirm 
 			*last->cert.zone != '\0' ? " in zone " : " in no zone", last->cert.zone);
 	if (x->is_auto || last->cert.serial / 1000 <= cert->serial / 1000)
 		return KITH_EXIT_YES;
+	cert->not_after = last->cert.not_after;
 	if (last->has_rights)
 		cert->rights &= last->cert.rights;
 	if (!kith_globs_cover(last->cert.roles, cert->roles))
@@ -161,6 +162,7 @@ static void restore(const struct kith_signed_entry *last, struct kith_certificat
 	memcpy(cert->name, last->cert.name, sizeof(cert->name));
 	memcpy(cert->zone, last->cert.zone, sizeof(cert->zone));
 	memcpy(cert->roles, last->cert.roles, sizeof(cert->roles));
+	cert->not_after = last->cert.not_after;
 	cert->rights = last->has_rights ? last->cert.rights : cert->rights & last->cert.rights;
 }
 

@@ -20,7 +20,8 @@ struct kith_confirm {
 	bool has_read_others;
 };
 
-/* Sets *cert to the name, zone and rights to sign again. REFUSED: the member must not be renewed.
+/* Sets *cert to the name, zone, rights and end to sign again. REFUSED: the member must not be
+ * renewed.
  */
 enum kith_exit kith_confirm(struct kith_cli *c, struct kith_confirm *x, const struct kith_listed *m,
 			    struct kith_certificate *cert);

@@ -162,6 +162,25 @@ static enum kith_exit sign_certificate(struct kith_cli *c,
 	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &entry) : got;
 }
 
+/* Only --days shortens a certificate. No certificate may outlast a revocation that is signed now.
+ */
+static void keep_later_end(const struct kith_signer *s, const struct kith_admit *m,
+			   struct kith_certificate *cert)
+{
+	const int64_t latest_s =
+		(int64_t)(kith_admit_unix_ms() / 1000) + KITH_ADMIT_DAYS_MAX * INT64_C(86400);
+	const struct kith_signed_entry *logged;
+	uint32_t end_s = m->former_end_s;
+	struct kith_mid id;
+
+	kith_mid_make(&id, m->identity);
+	logged = kith_signed_find(&s->log, &id);
+	if (end_s == 0 && logged != NULL)
+		end_s = logged->cert.not_after;
+	if (m->days == KITH_ADMIT_DAYS_ANY && m->not_after == 0 && end_s > cert->not_after)
+		cert->not_after = end_s < latest_s ? end_s : (uint32_t)latest_s;
+}
+
 static enum kith_exit fit_certificate(struct kith_cli *c, const struct kith_signer *s,
 				      struct kith_certificate *cert)
 {
@@ -184,8 +203,10 @@ enum kith_exit kith_gate_certify(struct kith_cli *c, const struct kith_signer *s
 		got = kith_gate_check_retired(c, s, &s->current.own);
 	if (got == KITH_EXIT_YES)
 		got = kith_gate_check_host(c, s, m, NULL);
-	if (got == KITH_EXIT_YES)
+	if (got == KITH_EXIT_YES) {
+		keep_later_end(s, m, &cert);
 		got = fit_certificate(c, s, &cert);
+	}
 	if (got == KITH_EXIT_YES && gives_keys)
 		got = kith_gate_check_keys(c, s);
 	return got == KITH_EXIT_YES ? sign_certificate(c, s->file, &cert, m->is_renewal, f) : got;

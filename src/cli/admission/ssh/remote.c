@@ -5,9 +5,11 @@
 #include "cli/admission/file/admit_io.h"
 #include "cli/admission/file/vouch.h"
 #include "cli/admission/renewer_new.h"
+#include "cli/admission/signer/current_scope.h"
 #include "cli/admission/signer/former_scope.h"
 #include "cli/admission/signer/gate.h"
 #include "cli/admission/ssh/first_host.h"
+#include "cli/admission/ssh/host_warnings.h"
 #include "cli/admission/ssh/host_steps.h"
 #include "cli/admission/ssh/scripted.h"
 #include "cli/host/ssh.h"
@@ -17,7 +19,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { STEP_MS = 60000 };
+enum { STEP_MS = 60000, DAY_S = 86400 };
 
 struct admission {
 	struct kith_cli *c;
@@ -174,6 +176,27 @@ static enum kith_exit check_identity(struct admission *x)
 	return KITH_EXIT_YES;
 }
 
+static int64_t end_if_signed_s(const struct admission *x, uint64_t unix_ms)
+{
+	struct kith_certificate cert = x->host.cert;
+
+	cert.serial = unix_ms;
+	cert.not_after = (uint32_t)(unix_ms / 1000 + x->m->days * DAY_S);
+	kith_current_scope_shorten(x->signer, &cert);
+	return cert.not_after;
+}
+
+/* A repeated command does not restart kithd to gain less than a hundredth of the lifetime. */
+static bool has_other_days(const struct admission *x)
+{
+	const int64_t end_s = x->host.cert.not_after;
+
+	return x->m->days != KITH_ADMIT_DAYS_ANY &&
+	       (llabs(end_if_signed_s(x, x->host.cert.serial) - end_s) > 1 ||
+		end_if_signed_s(x, kith_admit_unix_ms()) - end_s >
+			(int64_t)x->m->days * DAY_S / 100);
+}
+
 /* Returns the reason why the host's certificate is not the wanted one, or NULL. */
 static const char *find_defect(const struct admission *x)
 {
@@ -195,7 +218,7 @@ static const char *find_defect(const struct admission *x)
 	/* Renewals follow the log, also after a change that never reached the host. */
 	if (x->may_reissue && kith_signed_has_other_options(&x->signer->log, &x->host.mid, x->m))
 		return "has other options in the signing log";
-	return NULL;
+	return x->may_reissue && has_other_days(x) ? "has another lifetime" : NULL;
 }
 
 static bool is_first_host(const struct admission *x)
@@ -207,6 +230,7 @@ static enum kith_exit install_certificate(struct admission *x)
 {
 	const struct kith_certificate *old = &x->host.cert;
 	struct kith_certificate new;
+	char date[KITH_DATE_TEXT];
 	enum kith_exit got;
 
 	if (x->signer->file->seed_count == 0 && !x->is_member)
@@ -217,12 +241,14 @@ static enum kith_exit install_certificate(struct admission *x)
 	if (x->is_member && kith_chain_is_own(&x->chain, old) &&
 	    old->serial / 1000 > (uint64_t)time(NULL))
 		x->m->serial = old->serial + 1; /* it was signed by a clock that was ahead */
+	x->m->former_end_s = x->host.len > 0 ? old->not_after : 0;
 	got = kith_gate_certify(x->c, x->signer, x->m, !x->is_member, &x->file);
 	if (got != KITH_EXIT_YES)
 		return got;
 	new = kith_admit_certificate(&x->file);
-	if (x->host.len > 0)
-		(void)kith_admit_warn_shorter(x->c, x->m, old->not_after);
+	if (new.not_after < x->m->former_end_s)
+		kith_cli_say(x->c, "%s: the new certificate ends earlier, on %s", new.name,
+			     kith_admit_date(new.not_after, date));
 	x->widened = kith_former_warn_host(x->c, &x->signer->log, &x->file);
 	if (x->host.len > 0 &&
 	    (kith_limits_widened(kith_limits_of_host(old), kith_limits_of_host(&new)) &
@@ -303,29 +329,6 @@ static enum kith_exit mend_keys_and_seeds(struct admission *x)
 	return got;
 }
 
-/* A move replaces the authorities of the identity file, but not those of the configuration. */
-static void warn_of_other_anchors(struct admission *x)
-{
-	struct kith_reply *known = &x->signer->known;
-	struct kith_value_walk walk = kith_value_walk(kith_reply_get(known->root, "authorities"));
-	struct kith_value listed;
-	struct kith_mid id;
-
-	while (kith_value_next(&walk, &listed)) {
-		const char *hex = kith_reply_text(known, listed, "id", "");
-
-		if (strcmp(kith_reply_text(known, listed, "kind", ""), "configured") == 0 &&
-		    !kith_reply_bool(listed, "retired", false) &&
-		    kith_vouch_read_id(listed, "id", &id) &&
-		    !kith_chain_is_above(&x->chain, NULL, &id))
-			fprintf(x->c->err,
-				"kith: warning: %s still trusts authority %s\n"
-				"      To end that, remove it from security.authority there, and "
-				"restart kithd.\n",
-				x->m->name, hex);
-	}
-}
-
 /* A host whose signer is retired looks accepted for some seconds: peers sync with the host to
  * deliver the retirement, and its kithd waits for an heir before stopping. The same holds
  * if the heir has taken the signer over, and then narrowed its scope. */
@@ -337,7 +340,7 @@ static enum kith_exit check_signer(struct admission *x)
 	if (kith_signer_ask(x->c, x->signer, true) != KITH_EXIT_YES)
 		return x->c->failure.exit;
 	if (x->host.len > 0 && !x->is_member)
-		warn_of_other_anchors(x);
+		kith_host_warn_of_roots(x->c, x->m->name, &x->signer->known, &x->chain);
 	if (check_issuer(x, &cert) != KITH_EXIT_YES ||
 	    memcmp(cert.issuer, x->chain.own.b, sizeof(cert.issuer)) != 0)
 		return x->c->failure.exit;
@@ -347,21 +350,7 @@ static enum kith_exit check_signer(struct admission *x)
 
 static enum kith_exit warn_of_namesakes(struct admission *x)
 {
-	struct kith_value_walk walk;
-	struct kith_value other;
-	char id[KITH_ID_TEXT + 8];
-	struct kith_reply r;
-
-	(void)kith_ask_try(x->c, "kith.member", "name", x->host.id, &r);
-	walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
-	while (kith_value_next(&walk, &other))
-		if (strcmp(kith_reply_text(&r, other, "state", ""), "alive") == 0)
-			fprintf(x->c->err,
-				"kith: warning: the live member %s is also called %s\n"
-				"      Remove one of the two; see NAMES in kith-admission(7).\n",
-				kith_clean(kith_reply_text(&r, other, "id", "?"), id, sizeof(id)),
-				x->m->name);
-	kith_reply_fini(&r);
+	kith_host_warn_of_namesakes(x->c, x->m->name, x->host.id);
 	return KITH_EXIT_YES;
 }
 
