@@ -2,6 +2,7 @@
 #include "cli/admission/pool.h"
 
 #include "cli/admission/file/admit_io.h"
+#include "cli/admission/signer/calls.h"
 #include "cli/admission/signer/delivery.h"
 #include "cli/common/text.h"
 
@@ -63,11 +64,17 @@ void kith_pool_explain(struct kith_cli *c, const char *path, const char *id,
 		       const struct kith_vouching *v)
 {
 	char date[KITH_DATE_TEXT];
+	struct kith_reply known;
 
 	kith_cli_say(c, "%s may keep hosts named %s in the cluster until %s", path, v->name,
 		     kith_admit_date(v->until, date));
 	kith_limits_print(c, v);
 	kith_cli_say(c, "Keep the file secret, and off the pool's own hosts.");
+	(void)kith_ask_try(c, "kith.authorities", NULL, NULL, &known);
+	if (kith_vouch_has_several_roots(&known))
+		kith_cli_say(c, "If you are replacing an authority, install nothing before step 6 "
+				"in kith-recovery(7).");
+	kith_reply_fini(&known);
 	kith_cli_say(c, "  On two lasting members:  kith renew --install %s", path);
 	kith_cli_say(c, "  For each image:          kith ticket --authority %s", path);
 	kith_cli_say(c, "  To expel all its hosts:  kith revoke --ticket %s", id);

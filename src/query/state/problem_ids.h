@@ -104,6 +104,8 @@
 	X(SERVICES_LOST, "services_lost", FAULT, "")                                               \
 	X(SERVICES_QUEUED, "services_queued", NOTE,                                                \
 	  "wait: kithd publishes up to 10 a second, failures and drains first")                    \
+	X(SEVERAL_ROOTS, "several_roots", NOTE,                                                    \
+	  "see kith authority list; a replacement needs both until step 7 in kith-recovery(7)")    \
 	X(SIGNER_RETIRED, "signer_retired", FAULT,                                                 \
 	  "repeat this host's admission with --reissue and a current authority file")              \
 	X(TABLE_FULL, "table_full", FAULT, "raise limits.max-members on all hosts")                \

@@ -67,9 +67,25 @@ static void retired_signer(struct kith_condition *s)
 			"this host's signer is retired; kithd stops unless an heir takes it over");
 }
 
+/* A host cannot distinguish a future root from a former one, so the note advises no removal. */
+static void several_roots(struct kith_condition *s)
+{
+	static const struct kith_mid nobody;
+	struct kith_authority a;
+	unsigned count = 0;
+
+	for (uint32_t cursor = 0; kith_node_authorities(s->app->host.node, &cursor, &a);)
+		count += a.is_configured &&
+			 (!a.is_retired || memcmp(a.heir, nobody.b, sizeof(a.heir)) != 0);
+	if (count > 1)
+		kith_problem(s, KITH_PROBLEM(SEVERAL_ROOTS), "this host trusts %u root authorities",
+			     count);
+}
+
 void kith_problems_of_renewal(struct kith_condition *s)
 {
 	retired_signer(s);
+	several_roots(s);
 	overdue_renewals(s);
 	uncovered_members(s);
 	ending_ticket(s);

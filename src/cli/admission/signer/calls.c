@@ -68,3 +68,15 @@ bool kith_vouch_is_accepted(const struct kith_reply *r, const struct kith_mid *i
 {
 	return !kith_reply_bool(kith_vouch_find(r, id), "retired", true);
 }
+
+bool kith_vouch_has_several_roots(const struct kith_reply *r)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "authorities"));
+	struct kith_value listed;
+	struct kith_mid parent;
+	unsigned count = 0;
+
+	while (kith_value_next(&walk, &listed))
+		count += !kith_vouch_read_id(listed, "by", &parent);
+	return count > 1;
+}

@@ -16,6 +16,8 @@ enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouc
 struct kith_value kith_vouch_find(const struct kith_reply *r, const struct kith_mid *id);
 /* Returns whether that answer has a path in force to the key. */
 bool kith_vouch_is_accepted(const struct kith_reply *r, const struct kith_mid *id);
+/* Returns whether that answer has several roots, as it does while an authority is replaced. */
+bool kith_vouch_has_several_roots(const struct kith_reply *r);
 /* Reads an id in hex. Returns false, and sets *id to zeros, if the map has none. */
 bool kith_vouch_read_id(struct kith_value map, const char *key, struct kith_mid *id);
 

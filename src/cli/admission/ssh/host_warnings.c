@@ -17,8 +17,8 @@ void kith_host_warn_of_roots(struct kith_cli *c, const char *name, struct kith_r
 		    kith_vouch_read_id(listed, "id", &id) && !kith_chain_is_above(chain, NULL, &id))
 			fprintf(c->err,
 				"kith: warning: %s still trusts authority %s\n"
-				"      To end that, remove it from security.authority there, and "
-				"restart kithd.\n",
+				"      It must, until all hosts have moved; see step 7 in "
+				"kith-recovery(7).\n",
 				name, hex);
 	}
 }

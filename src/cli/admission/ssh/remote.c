@@ -295,13 +295,17 @@ static enum kith_exit mend_certificate(struct admission *x)
 				       (struct kith_bytes){x->host.bytes, x->host.len}, &x->file);
 	if (x->host.len == 0 || x->may_reissue)
 		return install_certificate(x);
-	return kith_cli_fail(
-		x->c, KITH_EXIT_REFUSED, "exists",
-		"check the options and --authority; to replace the certificate, add --reissue",
-		"%s %s (zone '%s', services '%s'%s%s%s)", cert->name, defect, cert->zone,
-		cert->roles, (cert->rights & KITH_RIGHT_EXTERNAL) != 0 ? ", external" : "",
-		(cert->rights & KITH_RIGHT_EVENT) == 0 ? ", no events" : "",
-		(cert->rights & KITH_RIGHT_QUERY) == 0 ? ", no queries" : "");
+	return kith_cli_fail(x->c, KITH_EXIT_REFUSED, "exists",
+			     x->is_member ? "check the options and --authority; to replace the "
+					    "certificate, add --reissue"
+					  : "check --authority; use --reissue only once all hosts "
+					    "trust this authority:\n"
+					    "see REPLACING AN AUTHORITY in kith-recovery(7)",
+			     "%s %s (zone '%s', services '%s'%s%s%s)", cert->name, defect,
+			     cert->zone, cert->roles,
+			     (cert->rights & KITH_RIGHT_EXTERNAL) != 0 ? ", external" : "",
+			     (cert->rights & KITH_RIGHT_EVENT) == 0 ? ", no events" : "",
+			     (cert->rights & KITH_RIGHT_QUERY) == 0 ? ", no queries" : "");
 }
 
 /* --- its daemon --- */
