@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/pool.h"
 
+#include "base/lifetime.h"
 #include "cli/admission/file/admit_io.h"
 #include "cli/admission/signer/calls.h"
 #include "cli/admission/signer/delivery.h"
@@ -8,6 +9,10 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+
+/* Members accept this many keys for a pool, its tickets and the delegates above it. */
+enum { BRANCH_KEYS_MAX = 16 };
 
 enum kith_exit kith_pool_read_max(struct kith_cli *c, const struct kith_args *a,
 				  struct kith_vouching *v)
@@ -58,6 +63,30 @@ enum kith_exit kith_pool_scope(struct kith_cli *c, const struct kith_args *a,
 
 	v->flags = KITH_VOUCH_POOL;
 	return got == KITH_EXIT_YES ? check_members(c) : got;
+}
+
+/* It only warns, because a ticket takes its place when a member first sees it. */
+void kith_pool_warn_of_tickets(struct kith_cli *c, const struct kith_authority_file *pool)
+{
+	static const struct kith_mid no_hosts;
+	const int limit = BRANCH_KEYS_MAX - pool->vouching_count;
+	struct kith_cli unreported = *c;
+	struct kith_signed log;
+	int count = 0;
+
+	(void)kith_signed_read_hosts(&unreported, pool, &no_hosts, 0, &log);
+	for (size_t i = 0; i < log.count; i++)
+		count += log.all[i].kind == KITH_SIGNED_DELEGATION &&
+			 (int64_t)log.all[i].cert.not_after + KITH_RECORD_SLACK_S >=
+				 (int64_t)time(NULL);
+	kith_signed_fini(&log);
+	if (count > limit)
+		fprintf(c->err,
+			"kith: warning: %s has %d unexpired tickets, but the cluster may admit "
+			"only %d\n"
+			"      This ticket may admit no host. Reuse an earlier one, and shorten "
+			"--ttl.\n",
+			pool->path, count, limit);
 }
 
 void kith_pool_explain(struct kith_cli *c, const char *path, const char *id,

@@ -11,6 +11,8 @@ enum kith_exit kith_pool_read_max(struct kith_cli *c, const struct kith_args *a,
 /* Turns a delegate's scope into a pool's. Needs a kithd. REFUSED: a member is too old for pools. */
 enum kith_exit kith_pool_scope(struct kith_cli *c, const struct kith_args *a,
 			       struct kith_vouching *v);
+/* Warns if the signing log has more unexpired tickets than a cluster admits from one pool. */
+void kith_pool_warn_of_tickets(struct kith_cli *c, const struct kith_authority_file *pool);
 /* Prints the next steps with the new file. */
 void kith_pool_explain(struct kith_cli *c, const char *path, const char *id,
 		       const struct kith_vouching *v);

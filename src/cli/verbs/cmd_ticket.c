@@ -98,8 +98,9 @@ static void tell_expiry(struct kith_cli *c, const struct kith_vouching *v, bool 
 
 /* Without access to a kithd, the ticket's first host brings the delegations to the cluster. A kithd
  * may refuse those of a replaced authority, so only the ticket's own decides. */
-static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f, bool is_reached)
+static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f, const struct kith_signer *s)
 {
+	const bool is_reached = kith_signer_reaches_cluster(s);
 	enum kith_exit got = KITH_EXIT_UNREACHABLE;
 	struct kith_failure refusal = {.exit = KITH_EXIT_YES};
 
@@ -113,6 +114,8 @@ static enum kith_exit publish(struct kith_cli *c, const struct kith_idfile *f, b
 				     "the cluster cannot take the ticket: %s", refusal.message);
 	if (got != KITH_EXIT_YES)
 		kith_cli_say(c, "No kithd has confirmed that the cluster can take the ticket.");
+	if (got != KITH_EXIT_YES && s->chain.is_pool)
+		kith_pool_warn_of_tickets(c, s->file);
 	return KITH_EXIT_YES;
 }
 
@@ -172,7 +175,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
-		got = publish(c, &f, kith_signer_reaches_cluster(&signer));
+		got = publish(c, &f, &signer);
 		if (got == KITH_EXIT_YES)
 			got = print(c, &v, &f, &authority);
 		kith_idfile_wipe(&f);
