@@ -6,6 +6,8 @@
 #include "cli/admission/file/admit_io.h"
 #include "cli/admission/log/issued.h"
 #include "cli/admission/renewer.h"
+#include "cli/admission/file/passphrase.h"
+#include "cli/admission/rotation.h"
 #include "cli/rpc/ask.h"
 
 #include <libgen.h>
@@ -155,6 +157,88 @@ enum kith_exit kith_loss_find(struct kith_cli *c, const struct kith_signer *sign
 	return KITH_EXIT_NO;
 }
 
+/* --- its namesakes --- */
+
+static bool is_namesake(const struct kith_signed_entry *e, const struct kith_mid *id,
+			const char *name)
+{
+	return e->kind == KITH_SIGNED_HOST && !kith_same_id(&e->id, id) &&
+	       strcasecmp(e->cert.name, name) == 0 &&
+	       (int64_t)e->cert.not_after >= (int64_t)time(NULL);
+}
+
+static bool is_listed(struct kith_value namesakes, const struct kith_mid *id)
+{
+	struct kith_value_walk walk = kith_value_walk(namesakes);
+	struct kith_value other;
+	struct kith_mid listed;
+
+	while (kith_value_next(&walk, &other))
+		if (kith_vouch_read_id(other, "id", &listed) && kith_same_id(&listed, id))
+			return true;
+	return false;
+}
+
+enum kith_exit kith_loss_confirm(struct kith_cli *c, const struct kith_signer *signer,
+				 const struct kith_listed *m, struct kith_reply *r)
+{
+	const struct kith_value namesakes = kith_reply_get(r->root, "namesakes");
+	struct kith_value_walk walk = kith_value_walk(namesakes);
+	struct kith_cli loud = {.err = c->err};
+	bool is_shared = kith_value_count(namesakes) > 0;
+	struct kith_value other;
+	char answer[8] = "";
+
+	for (size_t i = 0; i < signer->log.count; i++)
+		is_shared |= is_namesake(&signer->log.all[i], &m->mid, m->cert.name);
+	if (!is_shared || !kith_passphrase_may_ask())
+		return KITH_EXIT_YES;
+	kith_cli_say(&loud, "Several identities are called %s:\n  %s  %s", m->cert.name, m->id,
+		     m->state);
+	while (kith_value_next(&walk, &other))
+		kith_cli_say(&loud, "  %s  %s", kith_reply_text(r, other, "id", "?"),
+			     kith_reply_text(r, other, "state", "?"));
+	for (size_t i = 0; i < signer->log.count; i++) {
+		const struct kith_signed_entry *e = &signer->log.all[i];
+
+		if (is_namesake(e, &m->mid, m->cert.name) && !is_listed(namesakes, &e->id))
+			kith_cli_say(&loud, "  %s  only in the signing log", KITH_HEX(&e->id));
+	}
+	fputs("This expels the first one permanently. Type yes to go on: ", c->err);
+	if (fgets(answer, sizeof(answer), stdin) != NULL && strcasecmp(answer, "yes\n") == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
+			     "to expel another one: kith revoke ID",
+			     "the revocation was not confirmed; nothing changed");
+}
+
+static const char *name_of(const struct kith_signer *signer, const struct kith_mid *id,
+			   const struct kith_certificate *cert)
+{
+	const struct kith_signed_entry *logged = kith_signed_find(&signer->log, id);
+
+	return logged != NULL ? logged->cert.name : cert->name;
+}
+
+struct kith_loss kith_loss_survey(const struct kith_cli *c, const struct kith_signer *signer,
+				  const struct kith_mid *id, const struct kith_certificate *cert)
+{
+	struct kith_loss loss = {.grace_days = kith_rotation_fitting_days(c, signer)};
+	const char *host = name_of(signer, id, cert);
+
+	for (size_t i = 0; i < signer->log.count && !loss.has_successor; i++) {
+		struct kith_cli unreported = *c;
+		struct kith_listed m;
+
+		loss.successor = signer->log.all[i].id;
+		loss.has_successor = is_namesake(&signer->log.all[i], id, host) &&
+				     kith_delivery_find(&unreported, KITH_HEX(&loss.successor),
+							&m) == KITH_EXIT_YES &&
+				     m.is_alive;
+	}
+	return loss;
+}
+
 /* --- its secrets ----------------------------------------------------------------------------- */
 
 static size_t count_named(const struct kith_signed *log, enum kith_signed_kind kind,
@@ -170,16 +254,18 @@ static size_t count_named(const struct kith_signed *log, enum kith_signed_kind k
 
 /* Only its name shows where a renewer is installed. */
 static void advise_renewer(struct kith_cli *c, const struct kith_signed *log,
-			   const struct kith_mid *id, const char *host)
+			   const struct kith_mid *id, const char *host,
+			   const struct kith_loss *loss)
 {
 	const struct kith_signed_entry *e = kith_signed_find(log, id);
 	const char *name = e != NULL && e->kind == KITH_SIGNED_RENEWER ? e->cert.name : NULL;
 	char hex[KITH_ID_TEXT];
 
 	kith_hex_write(id->b, sizeof(id->b), hex);
-	if (name != NULL && strcasecmp(name, host) == 0)
+	if (name != NULL && strcasecmp(name, host) == 0 && !loss->has_successor)
 		kith_cli_say(c, "Its renewer %s can still admit hosts. Retire it now:", name);
-	else if (name == NULL || count_named(log, KITH_SIGNED_HOST, name) == 0)
+	else if (name == NULL || strcasecmp(name, host) == 0 ||
+		 count_named(log, KITH_SIGNED_HOST, name) == 0)
 		kith_cli_say(c, "If it held the renewer %s, which can admit hosts:",
 			     name != NULL ? name : hex);
 	else
@@ -221,19 +307,22 @@ static void advise_identity(struct kith_cli *c, const struct kith_signed_entry *
 }
 
 void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
-		      const struct kith_mid *id, const struct kith_certificate *cert)
+		      const struct kith_mid *id, const struct kith_certificate *cert,
+		      const struct kith_loss *loss)
 {
-	const struct kith_signed_entry *logged = kith_signed_find(&signer->log, id);
-	const char *host = logged != NULL ? logged->cert.name : cert->name;
+	const char *host = name_of(signer, id, cert);
 
 	for (size_t i = 0; i < signer->log.count; i++) { /* kithd may lack or conceal these */
 		const struct kith_signed_entry *e = &signer->log.all[i];
 
-		if (e == logged || (int64_t)e->cert.not_after < (int64_t)time(NULL))
+		if (kith_same_id(&e->id, id) || (int64_t)e->cert.not_after < (int64_t)time(NULL))
 			continue;
 		if (e->kind == KITH_SIGNED_RENEWER)
-			advise_renewer(c, &signer->log, &e->id, host);
-		else if (e->kind == KITH_SIGNED_HOST && strcasecmp(e->cert.name, host) == 0)
+			advise_renewer(c, &signer->log, &e->id, host, loss);
+		else if (loss->has_successor && kith_same_id(&e->id, &loss->successor))
+			kith_cli_say(c, "The live %s stays. Check that it is yours: kith why %s",
+				     host, KITH_HEX(&e->id));
+		else if (is_namesake(e, id, host))
 			advise_identity(c, e);
 	}
 	for (size_t i = 0; i < signer->chain.count; i++) {
@@ -243,7 +332,7 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
 		if (!is_first_in_force(&signer->chain, d))
 			continue;
 		if (d->scope.flags == 0 && (e == NULL || e->kind == KITH_SIGNED_DELEGATION))
-			advise_renewer(c, &signer->log, &d->id, host);
+			advise_renewer(c, &signer->log, &d->id, host, loss);
 		else if (d->scope.flags == KITH_VOUCH_POOL)
 			kith_cli_say(c,
 				     "If it held the pool for %s, or a valid ticket of that pool, "
@@ -254,7 +343,10 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
 	}
 	kith_cli_say(
 		c, "It keeps the cluster key, so it can still read the identities in handshakes:");
-	kith_cli_say(c, "  kith key rotate");
+	if (kith_vouch_has_several_roots(&signer->known))
+		kith_cli_say(c, "  if you are replacing an authority, leave this to step 8 in "
+				"kith-recovery(7):");
+	kith_cli_say(c, "  kith key rotate --grace %dd", loss->grace_days);
 	kith_cli_say(c, "If other hosts share its HTTP token or RPC key:");
 	kith_cli_say(c, "  replace those files on each host, then: kith reload");
 }

@@ -3,6 +3,7 @@
 
 #include "base/duration.h"
 #include "base/text.h"
+#include "cli/admission/file/admit_io.h"
 #include "cli/admission/file/vouch.h"
 #include "cli/admission/rotation_report.h"
 #include "cli/admission/signer/gate.h"
@@ -22,6 +23,7 @@ struct rotation {
 	bool is_inherited; /* a retired authority signed the announcement that kithd had */
 	uint8_t former[KITH_KEY_LEN], fresh[KITH_KEY_LEN];
 	int64_t grace_ms;
+	bool is_grace_given;
 };
 
 static uint64_t reported(const struct rotation *r, const char *path)
@@ -100,20 +102,26 @@ static void inherit(struct rotation *r)
 		r->announced.keys[i].grace_until_s = 0;
 }
 
+static bool decode(const char *hex, const struct kith_cid *cid, struct kith_announcement *a)
+{
+	const size_t len = strlen(hex) / 2;
+	uint8_t bytes[KITH_ANNOUNCEMENT_MAX];
+
+	return len <= sizeof(bytes) && kith_hex_read(hex, bytes, len) == 0 &&
+	       kith_announcement_read(a, cid, (struct kith_bytes){bytes, len});
+}
+
 /* The next announcement repeats parts of the last one, so kithd must not be able to invent that.
  * Of a replaced authority only the number stays, because members refuse a lower one. */
 static enum kith_exit read_announcement(struct rotation *r)
 {
 	const char *hex = kith_reply_text(&r->progress, r->progress.root, "announcement", "");
 	const struct kith_chain *chain = &r->view.chain;
-	const size_t len = strlen(hex) / 2;
-	uint8_t bytes[KITH_ANNOUNCEMENT_MAX];
 	struct kith_mid signer;
 
-	if (len == 0)
+	if (*hex == '\0')
 		return KITH_EXIT_YES;
-	if (len > sizeof(bytes) || kith_hex_read(hex, bytes, len) != 0 ||
-	    !kith_announcement_read(&r->announced, &chain->cid, (struct kith_bytes){bytes, len}))
+	if (!decode(hex, &chain->cid, &r->announced))
 		return kith_cli_fail(r->c, KITH_EXIT_REFUSED, "unverified", "use another member",
 				     "kithd reports a rotation whose signature is wrong");
 	kith_authority_id(signer.b, r->announced.signer);
@@ -262,11 +270,32 @@ static enum kith_exit announce(struct rotation *r)
 	return got == KITH_EXIT_YES ? await_members(r) : got;
 }
 
+static uint32_t grace_end_s(int64_t grace_ms)
+{
+	return grace_ms > 0 ? (uint32_t)(time(NULL) + (grace_ms + 999) / 1000) : 0;
+}
+
+/* Without --grace nobody has asked for that, so even --quiet and --json show it. */
+static void warn_of_shortening(const struct rotation *r)
+{
+	const uint32_t until_s = r->grace_ms > 0 ? grace_end_s(r->grace_ms) : (uint32_t)time(NULL);
+	char before[KITH_DATE_TEXT], after[KITH_DATE_TEXT];
+	struct kith_cli loud = {.err = r->c->err};
+
+	for (int i = 1; i < r->announced.count; i++)
+		if (r->announced.keys[i].grace_until_s > until_s)
+			kith_cli_say(r->is_grace_given ? r->c : &loud,
+				     "kith: warning: %s shortens an earlier key's grace period "
+				     "from %s to %s",
+				     r->is_grace_given ? "--grace" : "the default of --grace",
+				     kith_admit_date(r->announced.keys[i].grace_until_s, before),
+				     kith_admit_date(until_s, after));
+}
+
 /* No earlier key outlasts the one that is dropped now. */
 static void set_grace(struct kith_announcement *a, int64_t grace_ms)
 {
-	const uint32_t until_s =
-		grace_ms > 0 ? (uint32_t)(time(NULL) + (grace_ms + 999) / 1000) : 0;
+	const uint32_t until_s = grace_end_s(grace_ms);
 
 	for (int i = 1; i < a->count; i++)
 		if (i == 1 || a->keys[i].grace_until_s > until_s)
@@ -280,6 +309,7 @@ static enum kith_exit finish(struct rotation *r)
 	enum kith_exit got = KITH_EXIT_YES;
 	const bool may_grant_grace = a->step < KITH_KEY_DROP || a->keys[1].grace_until_s != 0;
 
+	warn_of_shortening(r);
 	for (; got == KITH_EXIT_YES && a->step < KITH_KEY_DROP; a->step++)
 		got = announce(r);
 	set_grace(a, may_grant_grace ? r->grace_ms : 0);
@@ -382,6 +412,7 @@ enum kith_exit kith_rotation_run(struct kith_cli *c, const struct kith_args *a)
 	if (grace != NULL && !kith_duration_parse(grace, &r.grace_ms))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--grace: '%s' is not a duration: use 0, 12h or 30d", grace);
+	r.is_grace_given = grace != NULL;
 	kith_reply_init(&r.progress);
 	got = kith_admit_find_sealed(c, a, &r.file);
 	if (got == KITH_EXIT_YES)
@@ -395,4 +426,34 @@ enum kith_exit kith_rotation_run(struct kith_cli *c, const struct kith_args *a)
 	kith_reply_fini(&r.progress);
 	kith_wipe(&r, sizeof(r));
 	return got;
+}
+
+/* --- advice --- */
+
+static int64_t later_s(int64_t a_s, int64_t b_s)
+{
+	return a_s > b_s ? a_s : b_s;
+}
+
+int kith_rotation_fitting_days(const struct kith_cli *c, const struct kith_signer *s)
+{
+	const int64_t now_s = time(NULL);
+	int64_t end_s = now_s + (int64_t)GRACE_DAYS * DAY_S, days;
+	struct kith_announcement a;
+	struct kith_reply r;
+
+	(void)kith_ask_try(c, "kith.rotation", NULL, NULL, &r);
+	if (decode(kith_reply_text(&r, r.root, "announcement", ""), &s->chain.cid, &a))
+		for (int i = 1; i < a.count; i++)
+			end_s = later_s(end_s, a.keys[i].grace_until_s);
+	kith_reply_fini(&r);
+	for (const struct kith_delegation *d = s->chain.all; d < s->chain.all + s->chain.count; d++)
+		if (!d->is_retired && (d->scope.flags & KITH_VOUCH_TICKET) != 0)
+			end_s = later_s(end_s, d->scope.until);
+	for (size_t i = 0; i < s->log.count; i++)
+		if (s->log.all[i].kind == KITH_SIGNED_HOST ||
+		    s->log.all[i].kind == KITH_SIGNED_DELEGATION)
+			end_s = later_s(end_s, s->log.all[i].cert.not_after);
+	days = (end_s - now_s + DAY_S - 1) / DAY_S;
+	return days < KITH_ADMIT_DAYS_MAX ? (int)days : KITH_ADMIT_DAYS_MAX;
 }

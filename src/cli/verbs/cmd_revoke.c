@@ -32,6 +32,7 @@ struct target {
 	struct kith_certificate cert; /* of a listed member */
 	struct kith_signer signer;
 	struct kith_impact impact;
+	struct kith_loss loss;
 };
 
 /* No certificate of the authority lasts longer; there may be a newer one than the cluster has seen. */
@@ -101,6 +102,8 @@ static enum kith_exit find(struct kith_cli *c, const char *name, struct target *
 		got = kith_delivery_read(c, &r, name, &m);
 	if (got == KITH_EXIT_YES)
 		got = kith_signer_check_name(c, &t->signer, name, &m);
+	if (got == KITH_EXIT_YES && strcasecmp(m.cert.name, name) == 0)
+		got = kith_loss_confirm(c, &t->signer, &m, &r);
 	if (got == KITH_EXIT_YES) {
 		struct kith_value_walk walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
 		struct kith_value other;
@@ -219,7 +222,7 @@ static void advise(struct kith_cli *c, bool is_ticket, const struct target *t)
 					       : "The ticket was unknown here. If it was in use, check "
 						 "the id: see kith authority list");
 	} else {
-		kith_loss_advise(c, &t->signer, &t->mid, &t->cert);
+		kith_loss_advise(c, &t->signer, &t->mid, &t->cert, &t->loss);
 	}
 }
 
@@ -309,6 +312,8 @@ static enum kith_exit kith_cmd_revoke(struct kith_cli *c, const struct kith_args
 		got = is_ticket ? find_ticket(c, a, &t) : find(c, a->operands[0], &t);
 	if (got == KITH_EXIT_NO && t.is_unlisted)
 		got = find_forgotten(c, a->operands[0], &t);
+	if (got == KITH_EXIT_YES && !is_ticket)
+		t.loss = kith_loss_survey(c, &t.signer, &t.mid, &t.cert);
 	if (got == KITH_EXIT_YES)
 		got = send(c, a->operands[0], is_ticket, &t);
 	kith_authority_wipe(&authority);

@@ -252,6 +252,16 @@ const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_
 		kith_text_u64(&t, m->addrs[0].port);
 		hint = place + strlen("PORT");
 	}
+	/* A forgotten host keeps its certificate. The id stays right after a replacement takes the
+	 * name. */
+	place = strstr(hint, "kith forget NODE --everywhere");
+	if (place != NULL && !kith_signer_is_ticket(node, m->issuer)) {
+		kith_text_mem(&t, hint, (size_t)(place - hint));
+		kith_text_str(&t, "kith revoke ");
+		kith_text_hex(&t, m->mid.b, sizeof(m->mid.b));
+		kith_text_str(&t, "; or, to keep its certificate valid: ");
+		hint = place;
+	}
 	place = strstr(hint, "NODE");
 	if (place != NULL) {
 		kith_text_mem(&t, hint, (size_t)(place - hint));

@@ -90,7 +90,8 @@
 	  "install a renewer of the authority that admitted it; see kith-delegation(7)")           \
 	X(RESTART_NEEDED, "restart_needed", NOTE, "kith config check && systemctl restart kithd")  \
 	X(ROTATION_UNFINISHED, "rotation_unfinished", NOTE,                                        \
-	  "if the command has ended, repeat it with the same options: kith key rotate")            \
+	  "if the command has ended, repeat it with the same options: kith key rotate --grace "    \
+	  "TIME")                                                                                  \
 	X(SEED_FAILED, "seed_failed", FAULT, "")                                                   \
 	X(SEED_UNRESOLVED, "seed_unresolved", FAULT,                                               \
 	  "check the name and /etc/resolv.conf; kithd keeps trying")                               \
