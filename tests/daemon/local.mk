@@ -80,6 +80,7 @@ ci_scripts += \
 
 # These start hundreds of processes, and a start takes ten times as long under sanitizers.
 slow_scripts += \
+	%D%/advice.py \
 	%D%/authority.sh \
 	%D%/conf_syntax.sh \
 	%D%/gate.py \
@@ -91,7 +92,7 @@ slow_scripts += \
 	%D%/widening.py
 
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
-	%D%/long_rotation.py \
+	%D%/effects.py %D%/long_rotation.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/page_sites.py %D%/recipes.py \
 	%D%/long_alerts.py \
 	%D%/long_renewal.py %D%/mock_ssh.py %D%/shifted.py %D%/shifted_clock.c

@@ -3,11 +3,14 @@
 """Runs every kith and kithd command that a string in the sources suggests.
 
 The scenes provoke messages from real daemons and paste the suggested commands into a shell.
-Any suggestion that no scene ran is then run as it stands if it only reads; otherwise the test fails.
-To cover a new one, run it in a scene. If the text merely names a verb, add it to MENTIONS.
+The cluster has the README's ten-year certificates, and effects.py checks each pasted change for side effects.
+Any suggestion that no scene pasted is then run as it stands if it only reads; otherwise the test fails.
+To cover a new one, follow it in a scene and claim that the trouble ends, or give a reason in UNPROVOKED.
+If the text merely names a verb, add it to MENTIONS.
 System commands such as systemctl are never run.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -17,6 +20,7 @@ import tempfile
 import time
 from pathlib import Path
 
+from effects import audit, facts, side_effects
 from harness import PATIENCE_S, Process, check, end_all, finish, until
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
@@ -59,7 +63,7 @@ ELSEWHERE = {
     "kith authority seeds ADDR": ("tests/lab/case_ssh.py", "kith authority seeds {lab"),
     "kith key rotate": ("tests/daemon/rotation.py", '"key", "rotate"'),
     "kith key rotate --grace 0": ("tests/daemon/rotation.py", '"--grace", "0"'),
-    "kith key rotate --end-grace": ("tests/daemon/rotation.py", '"--end-grace"'),
+    "kith renew --all --within 30": ("tests/daemon/advice.py", '"kith renew --all --within 30"'),
     "kith key copy THIS.authority --authority OTHER": ("tests/daemon/rotation.py", '"copy", "prod.auth'),
     "kith authority pool NAME": ("tests/daemon/rotation.py", '"authority", "pool"'),
     "kith help %s SUBCOMMAND": ("tests/daemon/slips.py", '"help", name, sub'),
@@ -67,9 +71,19 @@ ELSEWHERE = {
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),
 }
+# Changes that a scene types itself, and the reason why no scene pastes them from a message.
+UNPROVOKED = {
+}
 PLACEHOLDER = r"%[-.*\d]*l*[sud]|\b[A-Z]{2,}\b"
 WORD = re.compile(r"\s+((?:'[^']*'|\\'|[^\s,;()'?&|])+)")
-succeeded = []
+READS = re.compile(r"kithd --(check|help|print-config|version)$|kith (config|completion|help|issued|version"
+                   r"|check$|\w+ list$)")
+succeeded, pasted = [], []
+
+
+def only_reads(command):
+    verb = re.sub(r" --socket \S+", "", command).split()[1].split("%")[0]
+    return bool(READS.match(command)) or VERBS.get(verb, {}).get("group") in ("look", "test")
 
 
 def command_at(text):
@@ -108,18 +122,20 @@ def suggestions_in(source):
         yield from commands_in(re.sub(r" \Z", " %s", text))
 
 
-def has_run(suggestion):
-    """Returns whether a successful command had the suggestion's words, with its placeholders filled."""
+def has_run(suggestion, commands=succeeded):
+    """Returns whether one of the commands had the suggestion's words, with its placeholders filled."""
     value = r"(?:-- )?(?:'[^']*'|\\'|[^\s'\\])+"
     parts = re.split(f"({PLACEHOLDER})", suggestion.split(" >")[0])
     for i in range(1, len(parts), 2):
         parts[i] = ".*" if parts[i - 1][-1:] not in (" ", ":") else "(?!--\\w)" + value
     pattern = "".join(part if i % 2 else re.escape(part) for i, part in enumerate(parts))
-    return any(re.fullmatch(pattern, command.split(" >")[0]) for command in succeeded)
+    return any(re.fullmatch(pattern, command.split(" >")[0]) for command in commands)
 
 
 class Host:
     """A state directory and a control socket. Its commands get these in place of the system's."""
+
+    observer = None  # the host in whose view a pasted command must have no side effect
 
     def __init__(self, state):
         self.state = state
@@ -143,7 +159,13 @@ class Host:
         return self.run(command, range(1, 79))
 
     def follow(self, output, start, then="", **values):
-        return self.run(suggested(output, start, **values) + then)
+        command = suggested(output, start, **values)
+        words = shlex.split(command)
+        with contextlib.nullcontext() if only_reads(command) else audit(Host.observer.env, words):
+            said = self.run(command + then)
+        succeeded.append(command)
+        pasted.append(command)
+        return said
 
     def spawn(self, line):
         with self.log.open("w") as log:
@@ -178,9 +200,9 @@ def suggested(output, start, **values):
     return re.sub(r"\b[A-Z]{2,}\b", lambda m: values.get(m[0], m[0]), found[0])
 
 
-def admitted(first, name, state=None):
+def admitted(first, name, state=None, options=""):
     host = Host(state or name)
-    first.run(f"kith admit {name} --seed {first.addr} >new.join")
+    first.run(f"kith admit {name} --days 3650 {options} --seed {first.addr} >new.join")
     host.start(suggested(host.run("kith join new.join"), "kithd"))
     return host
 
@@ -189,7 +211,10 @@ def first_steps(first):
     Path("word").write_text("correct horse\n")
     out = first.run("kith init prod --name h1 --seed 127.0.0.1:1")
     first.start(suggested(out, "kithd"))
-    first.run("kith admit h2 >h2.join")
+    first.follow(out, "kith renew")
+    first.run("kith key rotate --grace 3650d")
+    first.run("kith register bystander:81 --check-ttl 1h && kith check bystander pass")
+    first.run("kith admit h2 --days 3650 >h2.join")
     second = Host("h2's state")
     second.run("kith join h2.join")
     second.start(suggested(second.run("kith join h2.join --config 'my etc'"), "kithd -c"))
@@ -202,16 +227,13 @@ def first_steps(first):
     check("they name an authority that is elsewhere", "cluster = other" in Path("h8.join").read_text())
     os.chmod("my etc/other", 0o604)
     first.run(re.search("chmod[^;]*", first.refused("kith admit h7 -a 'my etc/other'"))[0])
-    command = suggested(out, "kith key passphrase")
-    first.run(command + " --new word")  # there is no terminal to prompt on
-    succeeded.append(command)
+    first.follow(out, "kith key passphrase", " --new word")  # there is no terminal to prompt on
 
     third = Host("h3")
     first.follow(third.run("kith init --identity"), "kith admit", " >h3.join", NAME="h3")
     check("a host joins with its own identity", "is h3" in third.run("kith join - <h3.join"))
-    command = suggested(first.refused("cd h3 && kith admit h4"), "kith init", CLUSTER="fresh")
-    Host("h5").run(command + " --name h5 --seed 127.0.0.1:1")  # independent of this host's name and routes
-    succeeded.append(command)
+    out = first.refused("cd h3 && kith admit h4")  # the options replace this machine's name and routes
+    Host("h5").follow(out, "kith init", " --name h5 --seed 127.0.0.1:1", CLUSTER="fresh")
     os.remove("fresh.authority")
 
 
@@ -334,9 +356,40 @@ def reinstall(first):
     check("why explains the failed namesake",
           "db-1 is failed" in out and f"kith forget {old_id} --everywhere" in out)
     check("why lists it beside the live one", f"kith why {old_id}" in first.run("kith why db-1"))
-    first.run("kith forget db-1 --everywhere")
+    note = first.run("kith status")
+    first.follow(out.replace(old_id, "db-1"), "kith forget")
     why = first.why("db-1")
     check("forget picks it by name", "namesakes" not in why and why["member"]["id"] != old_id)
+    out = first.follow(note, "kith revoke")
+    check("the note's command revokes the former host", first.why(old_id)["verdict"] == "revoked")
+    check("and no advice expels the new one", f"kith revoke {why['member']['id']}" not in out, out)
+    key = first.run("kith key list -p")
+    out = first.follow(out, "kith key rotate")
+    check("the advised rotation replaces the key", first.run("kith key list -p") != key)
+    first.follow(out, "kith key rotate --end-grace")
+    first.run("kith key rotate --grace 3650d")
+
+
+def rights(first):
+    host = admitted(first, "db-9", options="--service 'db-*' --no-events")
+    first.sees("db-9", "alive")
+    for command in ("kith register cache:6379",
+                    f"kith register db-far:1 --external --addr 127.0.0.7 --check-tcp {first.addr}"):
+        first.follow(host.refused(command), "kith renew")
+        check(f"the advised renewal allows {command}", "registered" in host.run(command))
+    host.run("kith leave")
+    first.follow(first.refused("kith renew nobody"), "kith renew", " >db-9.join", NAME="db-9")
+    first.run("kith revoke db-9")
+
+
+def harm(first):
+    for command, effect in (("kith renew h1 --days 9", "lifetime"), ("kith renew h1 --no-events", "rights"),
+                            ("kith key rotate", "grace"), ("kith register bystander:81", "check"),
+                            ("kith drain", "answer")):
+        before = facts(first.env)
+        first.run(command)
+        found = side_effects(command.split(), before, facts(first.env))
+        check(f"the side effect of {command} would be noticed", f"{effect} of" in str(found), found)
 
 
 def leaving(first):
@@ -421,9 +474,7 @@ def run_unaided(first, suggestion):
             return watcher.log.read_text()
         until(has_output)
         return not watcher.log.read_text().startswith("kith:") and watcher.process.poll() is None
-    reads = r"kithd --(check|help|print-config|version)$|kith (config|completion|help|issued|version" \
-            r"|check$|\w+ list$)"
-    if not re.match(reads, command) and VERBS.get(verb, {}).get("group") != "look":
+    if not only_reads(command):
         return False
     first.run(command.replace("kithd", '"$KITHD"', 1), (0, 1))
     return True
@@ -441,8 +492,11 @@ def coverage(first):
         if suggestion in ELSEWHERE:
             test, evidence = ELSEWHERE[suggestion]
             check(f"{path}: {suggestion} is run by {test}", evidence in (SOURCES.parent / test).read_text())
-        else:
+        elif only_reads(suggestion) or suggestion.startswith("kithd") or suggestion in UNPROVOKED:
             check(f"{path}: {suggestion}", has_run(suggestion) or run_unaided(first, suggestion))
+        else:
+            check(f"{path}: {suggestion} is pasted from a message", has_run(suggestion, pasted))
+    check("each reason has a suggestion", set(UNPROVOKED) <= set(found), set(UNPROVOKED) - set(found))
     for wrong in ("kith forget", "kith expel NODE", "kith renew NODE --now", "kith admit --key"):
         new = list(suggestions_in(f'f("try: {wrong[:3]}" "{wrong[3:]}; or wait");'))
         check(f"'{wrong}' would be noticed", new == [wrong] and not has_run(wrong)
@@ -454,12 +508,13 @@ def main():
         os.chdir(tmp)
         os.environ.update(PATH=f"{BUILD}:{os.environ['PATH']}", TMPDIR=tmp)
         os.environ.pop("NOTIFY_SOCKET", None)
-        first = Host("h1")
+        first = Host.observer = Host("h1")
         try:
-            for scene in (first_steps, chaos, services, keys, tickets, reinstall, leaving, authorities,
+            for scene in (first_steps, rights, chaos, services, keys, tickets, reinstall, leaving, authorities,
                           development):
                 scene(first)
             coverage(first)
+            harm(first)
         finally:
             end_all()
     finish()

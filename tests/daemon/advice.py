@@ -1,0 +1,199 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Advice that needs a shifted clock, a terminal or ssh. suggestions.py follows the other hints."""
+
+import base64
+import os
+import pty
+import re
+import signal
+import subprocess
+import time
+from datetime import datetime
+from pathlib import Path
+
+from effects import audit, grace_periods
+from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
+
+TEN_YEARS = ("--days", "3650")
+ROOT = ("-a", "prod.authority")
+OFFLINE = ("-s", "none.sock")
+REFUSED = 6
+
+
+def cluster(*options):
+    clock = Clock("all")
+    a = found(clock, "a", *options)
+    a.start()
+    return clock, a
+
+
+def admitted(clock, a, name, state, *options):
+    host = Host(state, clock)
+    host.install(a.kith("admit", name, *options).stdout)
+    host.start(a)
+    host.id = host.ask("status")["self"]["id"]
+    until(lambda: a.member(host.id).get("state") == "alive")
+    return host
+
+
+def follow(host, output, start):
+    words = re.search(start + r"[^;\n]*", output)[0].split()
+    with audit(host.env, words):
+        return host.kith(*words[1:]).stderr
+
+
+def last_day(host, *authority):
+    """Returns the day of the test on which the last logged certificate ends."""
+    end = re.findall(r"\d{4}-\S+Z", host.kith("issued", "-p", *authority).stdout)[-1]
+    return round((datetime.strptime(end, "%Y-%m-%dT%H:%M:%S%z").timestamp() - time.time()) / DAY_S)
+
+
+def renewals():
+    _, a = cluster(*TEN_YEARS)
+    key = a.kith("-q", "init", "--identity", "--state", "b").stdout.strip()
+    a.kith("admit", "b", "--key", key, *TEN_YEARS)
+    for words in (("renew", "a"), ("renew", "--all"), ("renew", "a", "--file"),
+                  ("renew", "b", "--file", *OFFLINE), ("admit", "b", "--key", key)):
+        said = a.kith(*words).stderr
+        check(f"{' '.join(words[:3])} keeps ten years", last_day(a) == 3650 and "warning" not in said, said)
+    a.kith("authority", "vouch", "site", "--certificate-days", "900")
+    a.kith("renew", "a", "--file", "-a", "site.authority")
+    check("the signer's scope limits the kept end", last_day(a, "-a", "site.authority") == 900)
+    a.kith("renew", "a", "--days", "5", *ROOT)
+    check("--days shortens", last_day(a, *ROOT) == 5)
+    a.kith("renew", "a", *ROOT)
+    check("a short certificate gets the default", 370 <= last_day(a, *ROOT) <= 400)
+
+
+def expiries():
+    clock, a = cluster(*TEN_YEARS)
+    hosts = [a, admitted(clock, a, "b", "b"), admitted(clock, a, "c", "c", "--days", "730")]
+    ends = [a.member("a")["certificate_not_after"]]
+    a.kith("renew", "b", "--days", "400")
+    for day, start in (380, "kith renew --all --within 30"), (660, "kith renew --all --within 90"):
+        for host in hosts:
+            host.stop(signal.SIGTERM)
+        clock.set(day)
+        for host in hosts:
+            host.start(a)
+        until(lambda: all(map(a.sees, hosts)) and a.ask("status")["sync"]["ready"])
+        follow(a, a.problems()["certificates_end"]["hint"], start)
+        check(f"the hint of day {day} ends the note", "certificates_end" not in a.problems())
+        ends.append(a.member("a")["certificate_not_after"])
+    check("a host that is not due keeps its date", len(set(ends)) == 1, ends)
+
+
+def reissue(a, *options):
+    """Returns the messages. The mock then has the certificate that it was sent."""
+    said = a.kith("admit", "b", "--ssh", "mock", "--reissue", *options).stderr
+    text = re.search(r"certificate = (.*\n(\s.*\n)*)", Path("install.sent").read_text("latin-1"))[1]
+    a.mock_ssh(describe={"certificate": list(base64.b64decode(text))})
+    return said
+
+
+def reissues():
+    clock, a = cluster(*TEN_YEARS)
+    a.mock_ssh()
+    reissue(a)
+    for day, options, end_day, claim in (
+            (0, TEN_YEARS, 3650, "--reissue applies --days"),
+            (7, TEN_YEARS, 3650, "an early repeat signs nothing"),
+            (50, TEN_YEARS, 3700, "a later one extends"),
+            (60, ("--zone", "z"), 3700, "a new zone keeps the end"),
+            (60, ("--zone", "z", "--days", "9"), 69, "--days also shortens")):
+        clock.set(day)
+        said = reissue(a, *options)
+        check(claim, last_day(a) == end_day, said)
+    a.kith("authority", "vouch", "site", "--days", "900")
+    said = [reissue(a, *TEN_YEARS, "-a", "site.authority") for _ in range(2)]
+    check("a signer that ends earlier signs once", "nothing changed" in said[1], said)
+
+
+def new_root():
+    _, a = cluster(*TEN_YEARS)
+    a.mock_ssh()
+    reissue(a, *TEN_YEARS)
+    new = ("-a", "new.authority")
+    key = a.kith("init", "prod", "--no-member", "--plain", "--seed", a.listen, *new).stdout.strip()
+    a.kith("key", "copy", "prod.authority", *new)
+    said = a.kith("admit", "b", "--ssh", "mock", *new, code=REFUSED).stderr
+    check("a move waits for the trust of all hosts", "only once all hosts trust" in said, said)
+    check("one root has no note", "several_roots" not in a.kith("status", "--all", code=None).stdout)
+    a.stop(signal.SIGTERM)
+    a.start(options=("-o", "security.authority=" + key))
+    check("two have one", "notes: several_roots" in a.kith("status", "--all", code=None).stdout)
+    check("a new pool waits", "before step 6" in a.kith("authority", "pool", "app", *new).stderr)
+    said = reissue(a, *new)
+    check("the old root waits", "until all hosts have moved" in said and "remove" not in said, said)
+    check("the move keeps ten years", last_day(a, *new) == 3650)
+    check("the rotation waits", "step 8" in a.kith("revoke", "b", *new).stderr)
+
+
+def rotations():
+    _, a = cluster("--days", "100")
+
+    def advice(name):
+        a.kith("admit", name, "--days", "1")
+        return a.kith("revoke", name).stderr
+
+    check("the advised period outlasts the certificates", "--grace 100d" in advice("b"))
+    a.kith("authority", "pool", "app", "--days", "200")
+    check("and the pools", "--grace 200d" in advice("c"))
+    a.kith("key", "rotate", "--grace", "3650d")
+    check("and the earlier periods", "warning" not in follow(a, advice("d"), "kith key rotate"))
+    said = a.kith("-q", "key", "rotate").stderr
+    check("the default names both periods that it shortens", said.count("shortens") == 2, said)
+    left_days = [round((end_s - time.time()) / DAY_S) for end_s in grace_periods("a.sock").values()]
+    check("and is still 30 days", left_days == [30] * 3, left_days)
+
+
+def pool_tickets():
+    clock, a = cluster()
+    a.kith("authority", "pool", "app")
+    ticket = ("-q", "ticket", "-a", "app.pool")
+    for _ in range(14):
+        a.kith(*ticket)
+    check("a pool signs 15 tickets silently", not a.kith(*ticket, *OFFLINE).stderr)
+    check("and warns of the next", "16 unexpired tickets" in a.kith(*ticket, *OFFLINE).stderr)
+    check("kithd has the same limit", [a.ask(*ticket)["ok"] for _ in range(2)] == [True, False])
+    clock.set(8)
+    check("expired tickets do not count", not a.kith(*ticket, *OFFLINE).stderr)
+
+
+def revoke_on_terminal(host, operand, typed):
+    keyboard, terminal = pty.openpty()
+    os.write(keyboard, typed)
+    code = subprocess.call([BUILD / "kith", "revoke", operand], env=host.env, stdin=terminal,
+                           stderr=terminal, timeout=30)
+    os.write(terminal, b"END")
+    shown = b""
+    while b"END" not in shown:
+        shown += os.read(keyboard, 4096)
+    return code, shown.decode()
+
+
+def replaced_host():
+    clock, a = cluster()
+    old = admitted(clock, a, "db", "old")
+    old.kith("leave")
+    until(lambda: a.member(old.id)["state"] == "left")
+    new = admitted(clock, a, "db", "new")
+    for typed, state in (b"\n", "left"), (b"\x04", "only in the signing log"):
+        code, shown = revoke_on_terminal(a, "db", typed)
+        check(f"revoke lists a namesake that is {state}, and {typed} changes nothing",
+              code == REFUSED and f"{new.id}  alive" in shown and f"{old.id}  {state}" in shown
+              and "revoked" not in Path("prod.issued").read_text(), shown)
+        a.kith("forget", old.id, code=None)
+    check("yes expels the live one", revoke_on_terminal(a, "db", b"yes\n")[0] == 0 and new.process.wait(30))
+    third = admitted(clock, a, "db", "third")
+    check("a script is not asked", a.ask("revoke", "db")["id"] == third.id)
+    admitted(clock, a, "db", "fourth")
+    a.kith("authority", "renewer", "db")
+    code, shown = revoke_on_terminal(a, old.id, b"\n")
+    check("an id needs no question, and the advice spares the replacement",
+          code == 0 and "kith revoke" not in shown and "Retire it now" not in shown, shown)
+    check("nor does a name with one identity", revoke_on_terminal(a, "db", b"\n")[0] == 0)
+
+
+run(renewals, expiries, reissues, new_root, rotations, pool_tickets, replaced_host)
