@@ -101,7 +101,8 @@ static void log_member(const struct kith_daemon *d, enum kith_log_id id, const s
 			*f++ = kith_f_text("cure", hint);
 	}
 	if (id == KITH_LOG_ID_NODE_REVOKED)
-		*f++ = kith_f_text("cure", "kith admit NAME, then kith join FILE into an empty state directory");
+		*f++ = kith_f_text("cure", "kith admit NAME with its former options, "
+				   "then kith join FILE into an empty state directory");
 	f->key = NULL;
 	kith_log_write(h->log, id, fields);
 }

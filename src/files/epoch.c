@@ -116,7 +116,8 @@ enum kith_file_result kith_epoch_read(const char *dir, const struct kith_mid *mi
 		return kith_file_is_unread(a) ? a : b;
 	kith_report_add(r, dir, 0,
 			"neither copy of the epoch is usable, and reusing an old epoch would make stale "
-			"records look current; create a new identity (kith admit NAME, then kith join "
+			"records look current; create a new identity (kith admit NAME with its former options, "
+			"then kith join "
 			"FILE into an empty state directory)");
 	return a == KITH_FILE_ABSENT ? b : a;
 }

@@ -183,7 +183,8 @@ enum kith_file_result kith_identity_epoch(uint32_t *epoch, const char *name,
 		return result;
 	kith_report_add(r, state->path, 0,
 			"there is an identity but no epoch, so this directory is incomplete; "
-			"create a new identity (kith admit %s, then kith join FILE into an empty "
+			"create a new identity (kith admit %s with its former options, "
+			"then kith join FILE into an empty "
 			"state directory)",
 			name);
 	return KITH_FILE_BAD;

@@ -113,7 +113,7 @@ static void explain(struct kith_cli *c, struct kith_reply *progress, const char 
 	else
 		kith_cli_say(c, "A host or a ticket with a former key now needs a new file.");
 	kith_cli_say(c, "Other authority and pool files need the key too:\n"
-			"  for a pool, repeat kith authority pool NAME\n"
+			"  for a pool, repeat kith authority pool NAME with its former options\n"
 			"  otherwise: kith key copy THIS.authority --authority OTHER");
 }
 

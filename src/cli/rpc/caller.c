@@ -72,7 +72,7 @@ static enum kith_exit was_revoked(struct kith_cli *c, const char *state)
 	kith_text_init(&t, hint, sizeof(hint));
 	kith_text_str(&t, "if only its signer was retired or narrowed, repeat its admission with --reissue\n"
 			  "to let it rejoin as a new member, on the host with the authority file: "
-			  "kith admit NAME\nhere, empty the state directory: ");
+			  "kith admit NAME with its former options\nhere, empty the state directory: ");
 	kith_place_emptying(&t, state);
 	kith_text_str(&t, "\nthen install the new file, and start kithd: kith join FILE");
 	return kith_cli_fail(c, KITH_EXIT_UNREACHABLE, "daemon_down", hint,

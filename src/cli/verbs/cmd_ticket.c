@@ -43,7 +43,8 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--ttl: '%s' is not a duration from 1m to 3650d: use 30m, 2h or 7d", ttl);
 	if (kith_args_has(a, "max") && kith_vouch_is_pool_file(authority))
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "set it with kith authority pool NAME --max N",
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
+				     "repeat kith authority pool NAME --max N with its former options",
 				     "--max: the tickets of a pool share the pool's limit");
 	got = kith_vouch_scope(c, a, authority, ms / 1000, v);
 	v->flags = KITH_VOUCH_TICKET;

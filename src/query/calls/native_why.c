@@ -100,7 +100,8 @@ static void answer_revoked(struct kith_request *r, const struct kith_revoked_mem
 	kith_write_key_text(w, "verdict", "revoked");
 	kith_write_key_text(w, "message", message);
 	kith_write_key_text(w, "hint",
-			    "to admit the host again: kith admit NAME, then kith join FILE into an "
+			    "to admit the host again: kith admit NAME with its former options, "
+			    "then kith join FILE into an "
 			    "empty state directory");
 	kith_write_key_map(w, "revoked");
 	kith_write_key_text(w, "cause", causes[m->cause].word);

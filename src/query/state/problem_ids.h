@@ -44,7 +44,7 @@
 	  "test it with dig, or change dns.forward, then: kith reload")                            \
 	X(DNS_OFF, "dns_off", NOTE, "ss -lnp; or dns.listen = ADDRESS:PORT")                       \
 	X(DUPLICATE_IDENTITY, "duplicate_identity", FAULT,                                         \
-	  "stop it, or give this host a new identity: kith admit NAME")                            \
+	  "stop it, or give this host a new identity: kith admit NAME with its former options")    \
 	X(FIELDS_IGNORED, "fields_ignored", NOTE,                                                  \
 	  "remove them from the definition; see kith-consul(7)")                                   \
 	X(GRACE_ENDS, "grace_ends", FAULT, "")                                                     \
@@ -112,7 +112,8 @@
 	X(TABLE_FULL, "table_full", FAULT, "raise limits.max-members on all hosts")                \
 	X(TCP_BLOCKED, "tcp_blocked", FAULT, "")                                                   \
 	X(TICKET_FULL, "ticket_full", NOTE,                                                        \
-	  "if the host is yours, issue a new ticket: kith ticket --max NUMBER (for a pool: kith "  \
+	  "if the host is yours, add the former options to: kith ticket --max NUMBER (for a "      \
+	  "pool: kith "                                                                            \
 	  "authority pool NAME --max N); otherwise: kith revoke --ticket ID")                      \
 	X(UDP_BLOCKED, "udp_blocked", FAULT, "")                                                   \
 	X(UNKNOWN_KEY, "unknown_key", NOTE,                                                        \
