@@ -155,8 +155,8 @@ static void report(struct kith_request *r, const struct kith_checked *c, enum ki
 		     (offer == NULL || offer->session == NULL || offer->session != r->c);
 	if (kith_checks_report(kith_offers_checks(offers), r->t.now, done->check, health, note) != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
-				  "only a TTL check accepts reports: kith register NAME:PORT --check-ttl "
-				  "30s");
+				  "only a TTL check accepts reports: add --check-ttl 30s to the "
+				  "service's other options");
 		return;
 	}
 	kith_offers_tick(offers, r->t.now); /* the others hear of it now */
