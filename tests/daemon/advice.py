@@ -38,7 +38,7 @@ def admitted(clock, a, name, state, *options):
 
 
 def follow(host, output, start):
-    words = re.search(start + r"[^;\n]*", output)[0].split()
+    words = re.search(start + r"[^;&\n]*", output)[0].split()
     with audit(host.env, words):
         return host.kith(*words[1:]).stderr
 
@@ -50,7 +50,7 @@ def last_day(host, *authority):
 
 
 def renewals():
-    _, a = cluster(*TEN_YEARS)
+    clock, a = cluster(*TEN_YEARS)
     key = a.kith("-q", "init", "--identity", "--state", "b").stdout.strip()
     a.kith("admit", "b", "--key", key, *TEN_YEARS)
     for words in (("renew", "a"), ("renew", "--all"), ("renew", "a", "--file"),
@@ -64,6 +64,12 @@ def renewals():
     check("--days shortens", last_day(a, *ROOT) == 5)
     a.kith("renew", "a", *ROOT)
     check("a short certificate gets the default", 370 <= last_day(a, *ROOT) <= 400)
+    a.stop()
+    clock.set(3000)
+    a.kith("admit", "b", "--key", key, "--days", "900", *ROOT, *OFFLINE)
+    clock.set(0)
+    a.kith("admit", "b", "--key", key, *ROOT, *OFFLINE)
+    check("a clock that was ahead adds no time", last_day(a, *ROOT) == 900)
 
 
 def expiries():
@@ -148,6 +154,17 @@ def rotations():
     check("and is still 30 days", left_days == [30] * 3, left_days)
 
 
+def lost_renewer():
+    clock, a = cluster(*TEN_YEARS)
+    admitted(clock, a, "b", "b", *TEN_YEARS)
+    a.kith("authority", "renewer", "b")
+    a.kith("authority", "pool", "app")
+    said = a.kith("revoke", "b").stderr
+    for start in "kith renew --all", "kith authority retire", "kith revoke --ticket":
+        follow(a, said, start)
+    check("the advice leaves no key to the thief", not a.ask("key", "rotate")["signers"])
+
+
 def pool_tickets():
     clock, a = cluster()
     a.kith("authority", "pool", "app")
@@ -196,4 +213,4 @@ def replaced_host():
     check("nor does a name with one identity", revoke_on_terminal(a, "db", b"\n")[0] == 0)
 
 
-run(renewals, expiries, reissues, new_root, rotations, pool_tickets, replaced_host)
+run(renewals, expiries, reissues, new_root, rotations, lost_renewer, pool_tickets, replaced_host)

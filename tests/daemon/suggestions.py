@@ -32,10 +32,11 @@ MENTIONS = re.compile(
     r"|kith why shows the evidence|upgrade kith on"
     r"|kith (alone|cluster|compared|does|nor|is built|is wrong|or the|stand|that|understands)\b")
 # Suggestions whose situation is slow to reach: the test that runs each, and a line of that test.
+# Of these tests, only advice.py looks for side effects.
 ELSEWHERE = {
     "kith key copy FILE%s": ("tests/daemon/keys.sh", "key copy - --authority"),
     "kith undrain --wait": ("tests/daemon/evidence.sh", "undrain --wait"),
-    "kith renew --all": ("tests/daemon/lost_host.sh", "renew --all"),
+    "kith renew --all": ("tests/daemon/advice.py", '"kith renew --all"'),
     "kith renew ID --from-log": ("tests/daemon/widening.py", '["id"], "--from-log"'),
     "kith renew ID --trust-renewer": ("tests/daemon/widening.py", '"--trust-renewer", "--quiet"'),
     "kith renew --auto": ("tests/daemon/long_renewal.py", '"renew", "--auto"'),
@@ -73,6 +74,14 @@ ELSEWHERE = {
 }
 # Changes that a scene types itself, and the reason why no scene pastes them from a message.
 UNPROVOKED = {
+    **dict.fromkeys(("kith init --identity", "kith key new", "kith key new >FILE"), "it only creates a key"),
+    **dict.fromkeys(("kith admit NAME", "kith admit %s", "kith admit NAME --seed ADDR", "kith ticket",
+                     "kith ticket --max NUMBER", "kith authority vouch NAME"),
+                    "it signs for a new key, with options that the operator supplies"),
+    **dict.fromkeys(("kith renew db-1 --days 3650 --file", "kith join -"), "it is an example in the help"),
+    "kith renew NODE": "only a foreign client gets that refusal; advice.py checks the command's dates",
+    "kith renew %s": "it begins a longer hint, which the scene rights pastes",
+    "kith tag unset --persist KEY": "it removes only the tag that the operator chooses",
 }
 PLACEHOLDER = r"%[-.*\d]*l*[sud]|\b[A-Z]{2,}\b"
 WORD = re.compile(r"\s+((?:'[^']*'|\\'|[^\s,;()'?&|])+)")
@@ -214,7 +223,8 @@ def first_steps(first):
     first.follow(out, "kith renew")
     first.run("kith key rotate --grace 3650d")
     first.run("kith register bystander:81 --check-ttl 1h && kith check bystander pass")
-    first.run("kith admit h2 --days 3650 >h2.join")
+    first.run("kith admit h2 >h2.join")
+    first.run(f"kith admit h6 --seed {first.addr} >h6.join")
     second = Host("h2's state")
     second.run("kith join h2.join")
     second.start(suggested(second.run("kith join h2.join --config 'my etc'"), "kithd -c"))
@@ -378,6 +388,13 @@ def rights(first):
         first.follow(host.refused(command), "kith renew")
         check(f"the advised renewal allows {command}", "registered" in host.run(command))
     host.run("kith leave")
+    host.process.wait(PATIENCE_S)
+    host.config.write_text("[service.queue]\nport = 1\n")
+    command = f"kithd --state db-9 -c {host.config} --check"
+    out = host.refused(command)
+    first.follow(out, "kith renew", " >db-9.join")
+    host.follow(out, "kith join", FILE="db-9.join")  # it refuses a shorter certificate
+    check("the advised file allows a configured service", "does not allow" not in host.run(command))
     first.follow(first.refused("kith renew nobody"), "kith renew", " >db-9.join", NAME="db-9")
     first.run("kith revoke db-9")
 
