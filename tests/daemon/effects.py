@@ -51,7 +51,8 @@ def facts(env):
         command = [KITH, "--json", *words]
         return json.loads(subprocess.run(command, env=env, capture_output=True, timeout=PATIENCE_S).stdout)
 
-    found = {("grace", key): (end_s, ["rotate"]) for key, end_s in grace_periods(env["KITH_SOCKET"]).items()}
+    periods = grace_periods(env["KITH_SOCKET"])
+    found = {("grace", key): (end_s, ["rotate"]) for key, end_s in periods.items()}
     for listed in ask("members", "--all")["members"]:
         member = ask("why", listed["id"])["member"]
         names = [listed["id"], listed["name"], listed["issuer"], "--all"]

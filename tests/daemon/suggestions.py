@@ -3,7 +3,7 @@
 """Runs every kith and kithd command that a string in the sources suggests.
 
 The scenes provoke messages from real daemons and paste the suggested commands into a shell.
-The cluster has the README's ten-year certificates, and effects.py checks each pasted change for side effects.
+Hosts have the README's ten-year certificates, and effects.py checks each pasted change for side effects.
 Any suggestion that no scene pasted is then run as it stands if it only reads; otherwise the test fails.
 To cover a new one, follow it in a scene and claim that the trouble ends, or give a reason in UNPROVOKED.
 If the text merely names a verb, add it to MENTIONS.
@@ -74,7 +74,7 @@ ELSEWHERE = {
 }
 # Changes that a scene types itself, and the reason why no scene pastes them from a message.
 UNPROVOKED = {
-    **dict.fromkeys(("kith init --identity", "kith key new", "kith key new >FILE"), "it only creates a key"),
+    **dict.fromkeys(("kith init --identity", "kith key new", "kith key new >FILE"), "it creates a key"),
     **dict.fromkeys(("kith admit NAME", "kith admit %s", "kith admit NAME --seed ADDR", "kith ticket",
                      "kith ticket --max NUMBER", "kith authority vouch NAME"),
                     "it signs for a new key, with options that the operator supplies"),
@@ -527,8 +527,8 @@ def main():
         os.environ.pop("NOTIFY_SOCKET", None)
         first = Host.observer = Host("h1")
         try:
-            for scene in (first_steps, rights, chaos, services, keys, tickets, reinstall, leaving, authorities,
-                          development):
+            for scene in (first_steps, rights, chaos, services, keys, tickets, reinstall, leaving,
+                          authorities, development):
                 scene(first)
             coverage(first)
             harm(first)

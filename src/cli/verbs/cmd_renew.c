@@ -131,7 +131,7 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 	m->is_renewal = true;
 	m->services = s->services;
 	m->zone = old->zone;
-	m->former_end_s = old->not_after;
+	m->former = old->not_after != 0 ? old : NULL;
 	m->external |= (old->rights & ~m->withheld & KITH_RIGHT_EXTERNAL) != 0 &&
 		       !kith_args_has(r->a, "no-external");
 	m->withheld |= (uint8_t)~old->rights;

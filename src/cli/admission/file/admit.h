@@ -25,7 +25,7 @@ struct kith_admit {
 	uint8_t other_rights;  /* that no flag grants, and that a renewal keeps */
 	uint64_t serial;       /* 0: the time of signing */
 	uint32_t not_after;    /* 0: by `days` */
-	uint32_t former_end_s; /* of the certificate that it replaces; 0: as in the signing log */
+	const struct kith_certificate *former; /* that it replaces; NULL: as in the signing log */
 	bool is_renewal;       /* as it is told of in the list of what was issued */
 };
 

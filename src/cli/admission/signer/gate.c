@@ -11,6 +11,8 @@
 
 #include <time.h>
 
+enum { DAY_S = 86400 };
+
 /* --- the checks --- */
 
 static bool is_ended_in_log(const struct kith_signer *s, const struct kith_mid *id)
@@ -162,23 +164,34 @@ static enum kith_exit sign_certificate(struct kith_cli *c,
 	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &entry) : got;
 }
 
-/* Only --days shortens a certificate. No certificate may outlast a revocation that is signed now.
- */
+/* Returns 0 for a new identity. A signer whose clock was ahead has granted only the lifetime. The
+ * log shows that lifetime, but a serial may be ahead merely to outrank another. */
+static int64_t former_end_s(const struct kith_signer *s, const struct kith_admit *m, int64_t now_s)
+{
+	const struct kith_signed_entry *logged;
+	struct kith_mid id;
+	int64_t ahead_s;
+
+	if (m->former != NULL && (int64_t)(m->former->serial / 1000) <= now_s + DAY_S)
+		return m->former->not_after;
+	kith_mid_make(&id, m->identity);
+	logged = kith_signed_find(&s->log, &id);
+	if (logged == NULL)
+		return 0;
+	ahead_s = (int64_t)(logged->cert.serial / 1000) - now_s;
+	return logged->cert.not_after - (ahead_s > DAY_S ? ahead_s : 0);
+}
+
+/* Only --days shortens a certificate. None may outlast a revocation that is signed now. */
 static void keep_later_end(const struct kith_signer *s, const struct kith_admit *m,
 			   struct kith_certificate *cert)
 {
-	const int64_t latest_s =
-		(int64_t)(kith_admit_unix_ms() / 1000) + KITH_ADMIT_DAYS_MAX * INT64_C(86400);
-	const struct kith_signed_entry *logged;
-	uint32_t end_s = m->former_end_s;
-	struct kith_mid id;
+	const int64_t now_s = (int64_t)(kith_admit_unix_ms() / 1000);
+	const int64_t latest_s = now_s + (int64_t)KITH_ADMIT_DAYS_MAX * DAY_S;
+	const int64_t end_s = former_end_s(s, m, now_s);
 
-	kith_mid_make(&id, m->identity);
-	logged = kith_signed_find(&s->log, &id);
-	if (end_s == 0 && logged != NULL)
-		end_s = logged->cert.not_after;
 	if (m->days == KITH_ADMIT_DAYS_ANY && m->not_after == 0 && end_s > cert->not_after)
-		cert->not_after = end_s < latest_s ? end_s : (uint32_t)latest_s;
+		cert->not_after = (uint32_t)(end_s < latest_s ? end_s : latest_s);
 }
 
 static enum kith_exit fit_certificate(struct kith_cli *c, const struct kith_signer *s,

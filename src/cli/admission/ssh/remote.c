@@ -241,12 +241,12 @@ static enum kith_exit install_certificate(struct admission *x)
 	if (x->is_member && kith_chain_is_own(&x->chain, old) &&
 	    old->serial / 1000 > (uint64_t)time(NULL))
 		x->m->serial = old->serial + 1; /* it was signed by a clock that was ahead */
-	x->m->former_end_s = x->host.len > 0 ? old->not_after : 0;
+	x->m->former = x->host.len > 0 ? old : NULL;
 	got = kith_gate_certify(x->c, x->signer, x->m, !x->is_member, &x->file);
 	if (got != KITH_EXIT_YES)
 		return got;
 	new = kith_admit_certificate(&x->file);
-	if (new.not_after < x->m->former_end_s)
+	if (x->host.len > 0 && new.not_after < old->not_after)
 		kith_cli_say(x->c, "%s: the new certificate ends earlier, on %s", new.name,
 			     kith_admit_date(new.not_after, date));
 	x->widened = kith_former_warn_host(x->c, &x->signer->log, &x->file);
