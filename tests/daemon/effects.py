@@ -26,6 +26,7 @@ PURPOSES = {
     r"kith deregister ": {"check"},
     r"kith key rotate (--end-grace|--grace 0$)": {"grace"},
 }
+known = {}  # a member signs a new record with each certificate, so its details need only one command
 
 
 def grace_periods(socket_path):
@@ -51,10 +52,16 @@ def facts(env):
         command = [KITH, "--json", *words]
         return json.loads(subprocess.run(command, env=env, capture_output=True, timeout=PATIENCE_S).stdout)
 
+    def details(listed):
+        version = tuple(listed[key] for key in ("id", "epoch", "seq", "issuer", "certificate_not_after"))
+        if version not in known:
+            known[version] = ask("why", listed["id"])["member"]
+        return known[version]
+
     periods = grace_periods(env["KITH_SOCKET"])
     found = {("grace", key): (end_s, ["rotate"]) for key, end_s in periods.items()}
     for listed in ask("members", "--all")["members"]:
-        member = ask("why", listed["id"])["member"]
+        member = details(listed)
         names = [listed["id"], listed["name"], listed["issuer"], "--all"]
         for kind, key in (("lifetime", "certificate_not_after"), ("rights", "rights"),
                           ("services", "service_patterns"), ("zone", "zone")):
