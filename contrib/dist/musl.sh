@@ -6,15 +6,19 @@
 #
 # Set top_srcdir and jobs, source this file, and call musl_build. The exported variables then let
 # configure find the libraries. The source of each library stays in $musl_cache/NAME/source.
+# For a cross build, also set musl_target to a GNU triplet, such as aarch64-linux-gnu.
 
-musl_cache=${top_srcdir:?}/build-musl
+: "${musl_target=}"
+musl_cache=${top_srcdir:?}/build-musl${musl_target:+-$musl_target}
 musl_root=$musl_cache/root
+musl_tools=${musl_target:+$musl_target-} # the prefix of gcc and binutils
 # In the order of their dependencies.
 # shellcheck disable=SC2034 # for the callers
 musl_libraries="libsodium libev jansson msgpack-c libmicrohttpd ldns openssl nghttp2 curl"
 musl_cflags="-fPIC -ffunction-sections -fdata-sections -fstack-protector-strong -ffile-prefix-map=$top_srcdir/="
 
-export CC=musl-gcc CFLAGS="-O2 $musl_cflags" CPPFLAGS="-isystem $musl_root/include" LDFLAGS="-L$musl_root/lib"
+export CC="${musl_target:+$musl_cache/}musl-gcc"
+export CFLAGS="-O2 $musl_cflags" CPPFLAGS="-isystem $musl_root/include" LDFLAGS="-L$musl_root/lib"
 export PKG_CONFIG="pkg-config --static" PKG_CONFIG_LIBDIR="$musl_root/lib/pkgconfig" PKG_CONFIG_PATH=
 
 musl_apt() { # PROGRAM ARGUMENT...
@@ -22,10 +26,14 @@ musl_apt() { # PROGRAM ARGUMENT...
 		-o Dir::State::lists="$musl_cache/lists" -o Dir::Cache="$musl_cache" -o APT::Sandbox::User=
 }
 
-musl_configure() { autoreconf -fi && sh ./configure --prefix="$musl_root" --disable-shared "$@"; }
+musl_configure() {
+	autoreconf -fi && sh ./configure --host="$musl_target" --prefix="$musl_root" --disable-shared "$@"
+}
 musl_make() { make -j"${jobs:?}" "$@"; }
 musl_autotools() { musl_configure "$@" && musl_make install; }
 musl_cmake() {
+	[ -z "$musl_target" ] ||
+		set -- -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR="${musl_target%%-*}" "$@"
 	cmake -B out -DCMAKE_INSTALL_PREFIX="$musl_root" -DCMAKE_INSTALL_LIBDIR=lib \
 		-DCMAKE_PREFIX_PATH="$musl_root" -DBUILD_SHARED_LIBS=OFF "$@" && musl_make -C out install
 }
@@ -35,7 +43,11 @@ musl_recipe() { # NAME
 	case $1 in
 	libsodium | libev | jansson) musl_autotools ;;
 	cmocka) musl_cmake -DWITH_EXAMPLES=OFF ;;
-	msgpack-c) musl_cmake -DMSGPACK_BUILD_TESTS=OFF -DMSGPACK_BUILD_EXAMPLES=OFF ;;
+	# Version 6 copies the directory into its pkg-config file, where libtool needs an absolute one.
+	msgpack-c)
+		musl_cmake -DMSGPACK_BUILD_TESTS=OFF -DMSGPACK_BUILD_EXAMPLES=OFF \
+			-DCMAKE_INSTALL_LIBDIR="$musl_root/lib"
+		;;
 	# Its licence allows static linking only without HTTPS; see contrib/archive/README.md.
 	libmicrohttpd) musl_autotools --disable-https --disable-doc --disable-examples --disable-curl ;;
 	ldns)
@@ -45,6 +57,7 @@ musl_recipe() { # NAME
 	# The host's openssl.cnf is written for another OpenSSL, and may load modules.
 	openssl)
 		CFLAGS="-Os ${musl_cflags% *}" CPPFLAGS='-isystem ../../root/include' perl ./Configure \
+			${musl_target:+"linux-${musl_target%%-*}"} \
 			--prefix=/usr --libdir=lib --openssldir=/etc/ssl -DOPENSSL_TLS_SECURITY_LEVEL=2 \
 			no-shared no-tests no-engine no-module no-dso no-legacy no-deprecated \
 			no-autoload-config no-dtls no-cms no-cmp no-ts no-comp no-srp no-ec2m no-sm2 no-sm3 \
@@ -57,7 +70,8 @@ musl_recipe() { # NAME
 	curl)
 		CFLAGS="$CFLAGS -Os" musl_cmake -DCURL_USE_OPENSSL=ON -DUSE_NGHTTP2=ON -DHTTP_ONLY=ON \
 			-DBUILD_CURL_EXE=OFF -DBUILD_TESTING=OFF -DCURL_ZLIB=OFF -DCURL_USE_LIBSSH2=OFF \
-			-DCURL_USE_LIBPSL=OFF -DUSE_LIBIDN2=OFF -DCURL_DISABLE_NTLM=ON \
+			-DCURL_USE_LIBPSL=OFF -DUSE_LIBIDN2=OFF -DCURL_DISABLE_NTLM=ON -DCURL_BROTLI=OFF \
+			-DCURL_ZSTD=OFF -DBUILD_LIBCURL_DOCS=OFF -DBUILD_EXAMPLES=OFF \
 			-DCURL_CA_BUNDLE=/etc/ssl/certs/ca-certificates.crt -DCURL_CA_PATH=/etc/ssl/certs
 		;;
 	# One object, which the linker prefers to musl's allocator.
@@ -86,11 +100,23 @@ musl_library() ( # NAME
 	echo "$wanted" >built
 )
 
+# The target's musl is only unpacked, because installing it would add an architecture to the host's dpkg.
+musl_cross_compiler() (
+	architecture=$(CC=gcc dpkg-architecture -t "$musl_target" -q DEB_HOST_ARCH 2>/dev/null) || exit
+	rm -rf "$musl_cache/musl" && mkdir "$musl_cache/musl" && cd "$musl_cache/musl" || exit
+	sed -i "p; s/^deb-src/deb [arch=$architecture]/" ../sources.list
+	set -- musl_apt apt-get -o APT::Architectures::="$architecture"
+	"$@" update && "$@" download "musl-dev:$architecture" && dpkg-deb -x ./*.deb . || exit
+	sed "s|/usr/|$PWD&|g" usr/lib/*/musl-gcc.specs >../musl-gcc.specs &&
+		printf '#!/bin/sh\nexec %s "$@" -specs "$0.specs"\n' "${musl_tools}gcc" >"$CC" && chmod +x "$CC"
+)
+
 musl_build() { # NAME...
 	mkdir -p "$musl_root/include" "$musl_root/lib" "$musl_cache/lists/partial" || return
 	# musl's headers lack those of the kernel, and uthash is only headers.
-	ln -sf /usr/include/linux /usr/include/asm-generic "/usr/include/$(gcc -print-multiarch)/asm" \
-		/usr/include/uthash.h "$musl_root/include"
+	kernel=/usr${musl_target:+/$musl_target}/include
+	[ -n "$musl_target" ] && asm=$kernel/asm || asm=$kernel/$(gcc -print-multiarch)/asm
+	ln -sf "$kernel/linux" "$kernel/asm-generic" "$asm" /usr/include/uthash.h "$musl_root/include"
 	suite=$(. /etc/os-release && echo "${VERSION_CODENAME-}")
 	for codename in "$suite" "$suite-security"; do
 		apt-get indextargets --format "deb-src \$(REPO_URI) $codename main" 'Origin: Debian' \
@@ -100,7 +126,13 @@ musl_build() { # NAME...
 		echo "apt knows no Debian mirror for the libraries: build on Debian, after apt-get update" >&2
 		return 1
 	fi
-	musl_apt apt-get update || return
+	if [ -n "$musl_target" ]; then
+		export AR="${musl_tools}ar" RANLIB="${musl_tools}ranlib"
+		musl_cross_compiler
+	else
+		cp "/usr/lib/$(gcc -print-multiarch | sed s/gnu/musl/)/musl-gcc.specs" "$musl_cache" &&
+			musl_apt apt-get update
+	fi || return
 	for library; do
 		musl_library "$library" || return
 	done

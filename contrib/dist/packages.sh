@@ -7,7 +7,7 @@
 #
 # build   what configure and make ask for
 # deb     build, and the tools of contrib/dist/deb
-# archive the tools of contrib/dist/archive
+# archive the tools of contrib/dist/archive; a second argument is the GNU triplet of a cross build
 # check   build, and what the quick tests use
 # ci      check, and what the other tests and the linters use
 # full    ci, and what the long cases use
@@ -35,7 +35,7 @@ command -v javac >/dev/null || full="$full default-jdk-headless"
 full="$full libinih-dev libc-ares-dev" # for earlier releases
 command -v npm >/dev/null || full="$full npm" # which may well be here and not be Debian's
 ports="libcmocka-dev dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu
-	git xz-utils iproute2 procps python3 debootstrap $archive"
+	git xz-utils iproute2 procps python3 debootstrap podman crun $archive"
 
 # The same packages for dnf, apk and pacman, where any name differs.
 names='
@@ -73,6 +73,13 @@ advise() {
 	echo "$all"
 }
 
+cross_tools() { # TRIPLET
+	case $1 in
+	aarch64-*) echo qemu-user gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross ;;
+	x86_64-*) echo qemu-user gcc-x86-64-linux-gnu linux-libc-dev-amd64-cross ;;
+	esac
+}
+
 # configure cannot be made or run without these.
 need_tools() {
 	set --
@@ -98,7 +105,7 @@ libraries)
 	;;
 build) wanted=$build ;;
 deb) wanted="$build $deb" ;;
-archive) wanted=$archive ;;
+archive) wanted="$archive $(cross_tools "${2-}")" ;;
 check) wanted="$build $check" ;;
 ci) wanted="$build $check $ci" ;;
 full) wanted="$build $check $ci $full" ;;
