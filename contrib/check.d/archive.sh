@@ -2,14 +2,16 @@
 # SPDX-License-Identifier: ISC
 #
 # Builds the static archive. Its programs run unpacked in a root with only BusyBox, and installed on
-# fresh hosts under systemd and OpenRC.
+# fresh hosts under systemd and OpenRC. One host then moves between the archive and the packages,
+# which are those of deb-build.sh if that has run.
 
 . "${top_srcdir:?}/tests/install/lib.sh"
-: "${work:?}"
+: "${cache:?}" "${work:?}"
 
 need "the archive builds" sh "$top_srcdir/contrib/dist/archive"
+[ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
 new_host fresh
-cp "$top_srcdir"/build-archive/kith-*.tar.gz "$work/fresh/root"
+cp "$top_srcdir"/build-archive/kith-*-"$(uname -m)".tar.gz "$work/fresh/root"
 printf '192.0.2.%s\n' '1 systemd' '2 openrc' '3 admin' >>"$work/fresh/etc/hosts"
 need "a host gets ssh" prepare fresh '
 	printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
@@ -22,7 +24,10 @@ need "a host gets ssh" prepare fresh '
 for host in systemd openrc admin; do
 	new_host $host fresh
 done
-need "one host gets systemd" prepare systemd 'apt-get install -y --no-install-recommends systemd'
+cp "$cache"/packages/*.deb "$work/systemd/root"
+need "one host gets systemd" prepare systemd '
+	apt-get install -y --no-install-recommends systemd; apt-get install -dy --no-install-recommends /root/*.deb
+	rm /usr/sbin/policy-rc.d'
 need "another gets OpenRC" prepare openrc '
 	apt-get install -y --no-install-recommends openrc sysvinit-core busybox-syslogd
 	sed -i /getty/d /etc/inittab; echo SYSLOG_OPTS= >/etc/default/busybox-syslogd
@@ -43,6 +48,8 @@ need "a root gets BusyBox and the archive" on admin '
 bare() { on admin "PATH=/bin:/kith/bin:/kith/sbin /usr/sbin/chroot /bare sh -exc '$1'"; }
 check "the programs take at most 7.5 MB" bare '
 	test $(cat kith/*bin/* kith/libexec/kith/kith-check | wc -c) -le 7500000'
+check "each has a build id" test "$(cd "$work/admin/bare/kith" &&
+	readelf -n ./*bin/* libexec/kith/kith-check | grep -c 'Build ID')" = 3
 check "only kith-check contains OpenSSL" bare '
 	test "$(grep -l ssl/statem kith/*bin/* kith/libexec/kith/*)" = kith/libexec/kith/kith-check'
 check "each library has a version and a notice" bare '
@@ -93,12 +100,21 @@ power_off() {
 	halt "$1" KILL 2>/dev/null
 }
 is_down() { ! on "$1" 'pgrep -x kithd'; }
-example() { need "$host: $2" on "$host" "$2"; }
+example() { need "$host: $(printf %s "$2" | tr -s '\n ' ' ')" on "$host" "$2"; }
+examples() { python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/$1" "$2"; }
+
+# spared HOST NAME SCRIPT PATTERN: after the script has written $conf, an upgrade leaves kithd running.
+spared() {
+	check "$1: an upgrade spares kithd with $2" on "$1" "
+		before=\$(pgrep -x kithd); conf=/etc/kith/conf.d/x.conf; $3
+		not kith/install 2>log; rm \$conf; cat log; grep '$4' log; test \$before = \$(pgrep -x kithd)"
+}
 
 power_on systemd
 power_on openrc
-steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-install.7" 'THE ARCHIVE' | grep 'tar ')
+steps=$(examples kith-install.7 'THE ARCHIVE' | grep 'tar ')
 for host in admin systemd openrc; do
+	touch -d yesterday "$work/$host/root/kith-1.0.0-linux-$(uname -m).tar.gz" # a former archive
 	eval "$steps"
 done
 check "man -k finds a task" on admin 'man -k partition | grep kith-troubleshooting'
@@ -124,6 +140,15 @@ need "an application starts under OpenRC" on openrc '
 	echo "depend() { need kithd; }" >>/etc/init.d/web; chmod +x /etc/init.d/web; rc-update add web; rc-service web start'
 need "and under systemd" on systemd 'systemctl enable --now web'
 
+# The commands of kith-operations(7), with RHEL's path for sudo.
+host='admin'
+mkdir "$work/admin/etc/prometheus" "$work/systemd/srv/web"
+eval "$(examples kith-operations.7 MONITORING | sed 's/@web-2/@systemd/; /restart prometheus/d')"
+check "the alerts arrive" grep -q KithMemberFailed "$work/admin/etc/prometheus/kith.rules.yml"
+sed -n '/^#!.bin.sh/,${s/\\e/\\/; s/web-1 .*;/systemd;/; p; /^done/q}' "$top_srcdir/man/kith-operations.7" \
+	>"$work/admin/root/deploy"
+check "the deployment script runs" on admin 'ssh ops@systemd sudo /usr/local/bin/kith register web:80; sh deploy 2'
+
 for host in systemd openrc; do
 	[ $host = systemd ] && peer=openrc || peer=systemd
 	is_offered="kith wait 'service app-$host==1' --for 1m"
@@ -134,9 +159,12 @@ for host in systemd openrc; do
 	check "$host: a handler starts" on $host '
 		printf "[who]\nrun = query:who=hostname\n" >/etc/kith/handlers.conf; service kith-handle start'
 	check "$host: an admission changes its zone" on admin "kith admit $host --ssh ops@$host --zone z --reissue"
-	check "$host: a broken configuration stops an upgrade" on $host '
-		before=$(pgrep -x kithd); mkdir -p /etc/kith/conf.d; echo broken >/etc/kith/conf.d/x.conf
-		not kith/install; rm /etc/kith/conf.d/x.conf; test $before = $(pgrep -x kithd)'
+	spared $host "a broken configuration" 'echo broken >$conf' 'nothing changed'
+	spared $host "a new address" 'printf "[network]\nlisten = 192.0.2.77\n" >$conf' 'network.listen'
+	[ $host = openrc ] || spared $host "an unreadable file" 'install -m 600 /dev/null $conf' 'Permission denied'
+	check "$host: an upgrade spares the handlers with a broken file" on $host '
+		cp /etc/kith/handlers.conf .; echo "[x" >>/etc/kith/handlers.conf
+		not kith/install; cp handlers.conf /etc/kith; service kith-handle status'
 	check "$host: an upgrade restarts kithd, and removes outdated files" on $host '
 		before=$(pgrep -x kithd); rm kith/share/man/man7/kith-serf.7; echo >>kith/sbin/kithd; kith/install
 		test $before != $(pgrep -x kithd); cmp kith/sbin/kithd /proc/$(pgrep -x kithd)/exe
@@ -165,4 +193,31 @@ for host in systemd openrc; do
 		/usr/local/libexec/kith/install --remove; not pgrep -x "kithd?"; test -e /var/lib/kith/cluster.join
 		test "$(find /usr/local /etc -name "*kith*" -prune)" = /etc/kith'
 done
+
+# ---- between the archive and the packages
+
+need "a package gets the scripts of 1.4.0, which ignore the archive" on systemd '
+	dpkg-deb -R kithd_*.deb tree; rm tree/DEBIAN/preinst; sed -i /installed-files/d tree/DEBIAN/p*rm
+	dpkg-deb -Znone -b tree old.deb; sha256sum /var/lib/kith/identity /etc/kith/handlers.conf >sums'
+runs_from() { # PREFIX
+	on systemd "sha256sum -c sums; systemctl is-enabled kithd; kith wait 'member openrc alive' --for 1m
+		cmp $1/sbin/kithd /proc/\$(pgrep -xu kith kithd)/exe"
+}
+for package in 'kithd_*.deb' old.deb; do
+	need "$package follows the archive, which then refuses to hide it" on systemd "
+		kith/install --remove; apt-get install -y --no-install-recommends ./$package ./kith_*.deb ./lib*.deb
+		systemctl start kithd; not kith/install"
+	check "the package runs the same member" runs_from /usr
+	need "the archive follows it, and names the hidden command" on systemd '
+		apt-get remove -y kithd; kith/install 2>log; grep "apt remove kith" log; systemctl start kithd'
+	need "the package is purged" on systemd 'apt-get purge -y kithd kith'
+	check "the archive still runs that member" runs_from /usr/local
+done
+check "the packages name the archive that would hide them" on systemd '
+	dpkg -i kith_*.deb 2>log; grep hides log; not dpkg -i kithd_*.deb 2>log; grep "install --remove" log'
+need "an old package installs beside it, and is upgraded and purged" on systemd '
+	dpkg -i old.deb; dpkg -i kithd_*.deb 2>log; grep hides log; dpkg --purge kithd'
+check "the archive is unharmed" runs_from /usr/local
+need "the archive is removed beside an old package" on systemd 'dpkg -i old.deb; kith/install --remove'
+check "the package has taken over" runs_from /usr
 done_testing

@@ -104,7 +104,7 @@ REPEAT = {
 }
 SKIP = {
     "sh contrib/quickstart": "installs packages",
-    "tar xzf kith-": "contrib/check.d/archive.sh runs it on fresh hosts",
+    "tar xzf .*kith/install": "contrib/check.d/archive.sh runs it on fresh hosts",
     "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
         "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
     ".*(docker|podman) ": "needs a container engine",
