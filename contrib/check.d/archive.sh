@@ -200,7 +200,7 @@ need "a package gets the scripts of 1.4.0, which ignore the archive" on systemd 
 	dpkg-deb -R kithd_*.deb tree; rm tree/DEBIAN/preinst; sed -i /installed-files/d tree/DEBIAN/p*rm
 	dpkg-deb -Znone -b tree old.deb; sha256sum /var/lib/kith/identity /etc/kith/handlers.conf >sums'
 runs_from() { # PREFIX
-	on systemd "sha256sum -c sums; systemctl is-enabled kithd; kith wait 'member openrc alive' --for 1m
+	on systemd "sha256sum -c sums; systemctl is-enabled kithd; kith wait 'member systemd alive' --for 1m
 		cmp $1/sbin/kithd /proc/\$(pgrep -xu kith kithd)/exe"
 }
 for package in 'kithd_*.deb' old.deb; do
