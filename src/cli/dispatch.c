@@ -124,15 +124,18 @@ static enum kith_exit prepare_change(struct kith_cli *c, const struct kith_verb 
 	static const char *const local[] = {"init",   "admit",	   "ticket", "renew",
 					    "revoke", "authority", "key",    "run",
 					    "demo",   "start",	   "handle"};
+	bool is_local = false;
 
+	for (size_t i = 0; i < sizeof(local) / sizeof(*local); i++)
+		is_local |= strcmp(verb->name, local[i]) == 0;
 	c->is_change = strcmp(verb->group, "change") == 0 || verb == &kith_verb_reload;
+	c->names_member = c->is_change && !is_local && !c->quiet && !c->json;
 	c->idempotency_key = kith_args_get(a, "idempotency-key");
-	for (size_t i = 0; c->idempotency_key != NULL && i < sizeof(local) / sizeof(*local); i++)
-		if (strcmp(verb->name, local[i]) == 0)
-			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit the flag",
-					     "--idempotency-key cannot protect '%s', which also "
-					     "acts outside kithd",
-					     verb->name);
+	if (c->idempotency_key != NULL && is_local)
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "omit the flag",
+				     "--idempotency-key cannot protect '%s', which also "
+				     "acts outside kithd",
+				     verb->name);
 	return KITH_EXIT_YES;
 }
 

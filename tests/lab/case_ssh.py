@@ -229,6 +229,8 @@ def via():
            """FAULT='sleep 1.1; exec "$@"' kith members --via one -t 1s""", 0, "here")
     shared_with_ssh()
     expect("KITH_VIA selects a member", "KITH_VIA=one kith members one", 0, "here")
+    for verb in "register x:1", "drain", "undrain", "deregister x --idempotency-key k", "tag unset a":
+        expect(f"{verb} names its member", f"KITH_VIA=root@one kith {verb} 2>&1 | grep '^one: '", 0, "")
     expect("but not for an offline verb", "KITH_VIA=one kith issued && test ! -s calls", 0, "admitted")
     expect("a verb for this host refuses it", "KITH_VIA=one kith leave --permanent", 2, "this host")
     expect("--socket is then the member's", "kith --via one -s /run/none", 3, "kithd at /run/none")

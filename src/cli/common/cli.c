@@ -160,5 +160,9 @@ void kith_cli_say(struct kith_cli *c, const char *format, ...)
 	vsnprintf(text, SAY_MAX, format, args);
 	va_end(args);
 	memcpy(text + strlen(text), "\n", 2);
+	if (strncmp(text, "kith: ", strlen("kith: ")) != 0) {
+		fputs(c->member, c->err);
+		c->member[0] = '\0';
+	}
 	print_lines(c->err, "", "", text);
 }

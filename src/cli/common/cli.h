@@ -50,6 +50,8 @@ struct kith_cli {
 	struct kith_ssh *via;  /* the session through which calls reach kithd; borrowed; or NULL */
 	const char *passphrase; /* file with that of the authority, "-": standard input; or NULL */
 	const char *idempotency_key; /* borrowed; or NULL */
+	bool names_member;     /* the next successful call through --via sets `member` */
+	char member[KITH_NAME_MAX + 3]; /* "web-1: ", which begins the next report of kith_cli_say() */
 	bool is_change;        /* the verb changes something, so a failed request has an outcome */
 	bool accepts_unstored; /* a change that kithd cannot store is only a warning */
 	bool names_authority;  /* by --authority */

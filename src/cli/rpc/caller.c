@@ -412,6 +412,25 @@ static bool has_just_vanished(const struct kith_caller *k)
 	       st.st_mtime <= time(NULL) + 1 && st.st_mtime + RESTART_GAP_S >= time(NULL);
 }
 
+/* KITH_VIA is easy to forget, so "this host" in a report needs a name. A failure here must not fail
+ * the change, which is done. */
+static void learn_member(struct kith_caller *k)
+{
+	struct kith_cli *c = k->cli, asking = *c;
+	uint8_t empty_map = 0x80;
+	const struct kith_buf body = {.p = &empty_map, .len = 1};
+	struct kith_reply r;
+
+	kith_reply_init(&r);
+	k->cli = &asking;
+	(void)kith_caller_call(k, "kith.status", &body, &r);
+	k->cli = c;
+	snprintf(c->member, sizeof(c->member), "%.*s: ", KITH_NAME_MAX,
+		 kith_reply_text(&r, r.root, "self.name", c->via->login));
+	c->names_member = false;
+	kith_reply_fini(&r);
+}
+
 enum kith_exit kith_caller_ask(struct kith_cli *c, const char *command,
 			       const struct kith_buf *body, struct kith_reply *reply)
 {
@@ -427,6 +446,11 @@ enum kith_exit kith_caller_ask(struct kith_cli *c, const char *command,
 
 		if (was_open)
 			got = kith_caller_call(&k, command, body, reply);
+		if (got == KITH_EXIT_YES && c->via != NULL && c->names_member) {
+			learn_member(&k);
+			kith_caller_close(&k);
+			return got;
+		}
 		kith_caller_close(&k);
 		is_unread = kith_exchange_is_unread(&k.x);
 		/* A request that kithd has read and not answered may have taken effect. */
