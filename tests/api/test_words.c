@@ -257,6 +257,7 @@ static void every_code_has_its_word(void **state)
 	KITH_EVENTS(X)
 #undef X
 	assert_string_equal(kith_event_name(KITH_EVENT_COUNT), "?");
+	assert_int_equal(KITH_EVENT_COUNT, KITH_EVENT_RESTARTED + 1); /* see tests/compat/README.md */
 }
 
 static void version_is_three_numbers(void **state)
