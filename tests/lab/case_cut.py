@@ -41,6 +41,17 @@ def one_way_between_two(lab):
     lab.wait_all(60, "all see all")
     check("and nobody was called failed", lab.failures() == before)
 
+    def notes():
+        return [p["message"].split()[0] for p in a.kith("status")["problems"]
+                if p["code"] == "path_broken" and p["note"]]
+
+    b.kith("register", "web:80")
+    a.kith("wait", "service web>=1")  # a lookup makes this host watch the instance
+    wait_for(lambda: notes() == [b.name], 120, "the status notes the broken path to an instance")
+    lab.net.heal()
+    wait_for(lambda: notes() == [], 60, "until it is mended")
+    b.kith("deregister", "web")
+
 
 def partition(lab):
     few, many = lab.hosts[:2], lab.hosts[2:]

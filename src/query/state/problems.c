@@ -54,6 +54,9 @@ static void count_member(struct kith_condition *s, const struct kith_member *m)
 		s->announced_restarts += !m->shutdown;
 	}
 	s->has_old_member |= m->proto_max < KITH_PROTOCOL_POOLS;
+	/* One lost probe makes a member indirect. Only several in a row make it silent too. */
+	if (m->status == KITH_STATUS_ALIVE && m->indirect && m->silent && s->relayed++ == 0)
+		s->first_relayed = m->mid;
 }
 
 void kith_condition_look(struct kith_condition *s, struct kith_app *app)

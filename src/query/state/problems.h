@@ -45,6 +45,8 @@ struct kith_condition {
 	uint32_t absent[KITH_ABSENCE_COUNT];
 	uint32_t announced, announced_restarts; /* failed members that announced any stop, or a restart */
 	bool has_old_member;                    /* it cannot accept pools */
+	uint32_t relayed;                       /* members that only relays reach, lastingly */
+	struct kith_mid first_relayed;
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
 	struct kith_expiries expiries;

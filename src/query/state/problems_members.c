@@ -4,6 +4,8 @@
 #include "query/state/members.h"
 #include "query/state/problems.h"
 
+#include <stdio.h>
+
 static const char *why_hint(const struct kith_condition *s, const struct kith_member *m,
 			    char out[KITH_HINT_TEXT])
 {
@@ -103,6 +105,20 @@ static void old_members(struct kith_condition *s)
 	}
 }
 
+static void relayed_members(struct kith_condition *s)
+{
+	char hint[KITH_HINT_TEXT], rest[32] = "";
+	struct kith_member m;
+
+	if (s->relayed == 0 || kith_node_member(s->app->host.node, &s->first_relayed, &m) != 0)
+		return;
+	if (s->relayed > 1)
+		snprintf(rest, sizeof(rest), "; and %u more", s->relayed - 1);
+	kith_problem(s, KITH_PROBLEM(PATH_BROKEN, .hint = why_hint(s, &m, hint)),
+		     "%s answers only through relays, so this host's answers avoid its instances%s",
+		     m.name, rest);
+}
+
 void kith_problems_of_members(struct kith_condition *s)
 {
 	const uint32_t departed = s->absent[KITH_ABSENCE_DEPARTED];
@@ -113,6 +129,7 @@ void kith_problems_of_members(struct kith_condition *s)
 	if (has_more)
 		kith_problem(s, KITH_PROBLEM(MEMBERS_FAILED), "more members failed");
 	old_members(s);
+	relayed_members(s);
 
 	has_more = absent_members(s, KITH_ABSENCE_OFFLINE, KITH_PROBLEM_MEMBER_OFFLINE);
 	has_more |= absent_members(s, KITH_ABSENCE_REPLACED, KITH_PROBLEM_MEMBER_REPLACED);
