@@ -25,7 +25,7 @@ seq 501 | sed 's/.*/[service.zoo]\nid = zoo-&\nport = &/' >"$tmp/big.conf"
 printf '[service.zoo]\nid = zoo-999\nport = 999\ncheck.ttl = 1h\n' >>"$tmp/big.conf"
 start big -c "$tmp/big.conf" -o http.listen=127.0.0.1:0
 start web-1 -o http.listen=127.0.0.1:0
-start web-2 -o cluster.seed="$(addr web-1)"
+start web-2 -o timing.restart-grace=2s -o cluster.seed="$(addr web-1)"
 start web-3 -o cluster.seed="$(addr web-1)"
 for host in web-1 web-2 web-3; do
 	ask $host register web --port 80 >"$tmp/out" 2>&1

@@ -6,6 +6,7 @@ Of the cluster web-1, web-2 and web-3, whose page is web-1's. contrib/check.d/pa
 with its sockets in DIR.
 """
 
+import functools
 import itertools
 import json
 import os
@@ -127,11 +128,13 @@ def visit_big(browser, url):
         f".every(at => {hosts}.every(h => Math.hypot(h.x - at.e, h.y - at.f) > 20))"))
 
 
-def lose_instances(browser, directory):
-    def kith(host, *words):
-        subprocess.run([os.environ["top_builddir"] + "/kith", "--socket", f"{directory}/{host}.sock", "-q",
-                        *words], check=True, stdout=subprocess.DEVNULL)
+def ask(directory, host, *words):
+    subprocess.run([os.environ["top_builddir"] + "/kith", "--socket", f"{directory}/{host}.sock", "-q",
+                    *words], check=True, stdout=subprocess.DEVNULL)
 
+
+def lose_instances(browser, directory):
+    kith = functools.partial(ask, directory)
     kith("web-1", "drain", "web", "--reason", "<b>new disk</b>")
     kith("web-2", "register", "web", "--port", "80", "--check-ttl", "1h")
     browser.shows("lost instances come first, although the host is healthy",
@@ -155,6 +158,21 @@ def lose_instances(browser, directory):
     kith("web-1", "undrain", "web")
     browser.shows("the host's state returns with the instances",
                   "by('verdict').innerText.includes('is healthy') && by('lost').innerText === ''")
+
+
+def scale_down(browser, directory):
+    kith = functools.partial(ask, directory)
+    kith("web-2", "register", "db", "--port", "83")
+    kith("web-1", "forget", "web-3", "--everywhere")
+    kith("web-1", "wait", "service db>=1")
+    with open(f"{directory}/web-2.pid") as file:
+        pid = int(file.read())
+    os.kill(pid, signal.SIGPWR)
+    kith("web-1", "wait", "service db==0")
+    os.kill(pid, signal.SIGTERM)
+    browser.shows("an orderly shutdown is a loss only for a service without another instance",
+                  r"/^db: 1 of 1 instance out\s+web-2: the host announced its stop$/"
+                  ".test(by('lost').innerText)")
 
 
 def tell(url, own_pid, other_pid, big_url, directory):
@@ -204,6 +222,7 @@ def tell(url, own_pid, other_pid, big_url, directory):
     browser.shows("who fails is told without a reload",
                   f"by('summary').innerText.includes('degraded') && {rows}[0].innerText.includes('failed')")
     browser.shows("and so is its instance", "by('lost').innerText.includes('web-3: the host failed')")
+    scale_down(browser, directory)
     check("nothing was asked of others", all(u.startswith((url, "about:")) for u in browser.asked()),
           browser.asked())
     check("the console is empty", not browser.complaints(), browser.complaints())

@@ -3,6 +3,7 @@
 #include "base/glob.h"
 #include "directory/grade.h"
 #include "query/calls/services.h"
+#include "query/state/absence.h"
 
 /* The order of the reply, so that its limit cuts off the healthy services first. */
 enum share { NONE_USABLE, SOME_USABLE, ALL_USABLE, SHARES };
@@ -22,6 +23,25 @@ static struct counts count(const struct kith_offer_range *range)
 		c.usable += kith_offer_is_usable(o);
 	}
 	return c;
+}
+
+/* A host that is offline or replaced is missed only by a service without any usable instance. */
+static uint32_t count_retired(const struct kith_app *s, const struct kith_offer_range *range,
+			      struct counts c)
+{
+	uint32_t retired = 0;
+
+	for (uint32_t i = 0; c.usable < c.instances && i < range->count; i++) {
+		const struct kith_offer *o = kith_range_offer(range, i);
+		enum kith_absence absence;
+
+		if (o->route.is_duplicate || kith_offer_is_usable(o))
+			continue;
+		absence = c.usable > 0 ? kith_absence_of(s, o->member) : KITH_ABSENCE_NONE;
+		retired += absence == KITH_ABSENCE_OFFLINE || absence == KITH_ABSENCE_REPLACED ||
+			   kith_absence_ends(s, o);
+	}
+	return retired;
 }
 
 static enum share share_of(struct counts c)
@@ -52,6 +72,7 @@ static void write_share(struct kith_request *r, enum share share, uint32_t *tota
 		kith_write_textn(&r->w, (const char *)name.p, name.len);
 		kith_write_key_u64(&r->w, "instances", c.instances);
 		kith_write_key_u64(&r->w, "usable", c.usable);
+		kith_write_key_u64(&r->w, "retired", count_retired(r->s, &range, c));
 		kith_write_end(&r->w);
 	}
 }

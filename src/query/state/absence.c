@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/absence.h"
 
+#include "directory/grade.h"
 #include "directory/signers.h"
 #include "query/state/diagnosis.h"
 
@@ -50,6 +51,12 @@ bool kith_absence_is_old_news(const struct kith_app *s, const struct kith_event 
 		return m.unconfirmed;
 	/* A host that has restarted may have recorded the member as alive. */
 	return m.since < s->born && !s->host.directory->names.is_restored;
+}
+
+bool kith_absence_ends(const struct kith_app *s, const struct kith_offer *o)
+{
+	return kith_offer_reason(o) == KITH_REASON_LEFT ||
+	       kith_absence_of(s, o->member) == KITH_ABSENCE_DEPARTED;
 }
 
 const char *kith_absence_word(enum kith_absence absence)

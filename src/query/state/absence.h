@@ -21,6 +21,9 @@ enum kith_absence {
 
 /* Reads the directory, which the caller keeps current. */
 enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m);
+/* Returns whether the instance's host has left or departed, so that the instance is gone on
+ * purpose. */
+bool kith_absence_ends(const struct kith_app *s, const struct kith_offer *o);
 const char *kith_absence_word(enum kith_absence absence);
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);

@@ -75,8 +75,7 @@ static const struct kith_offer *unusable_instance(const struct kith_app *app,
 
 		if (kith_offer_is_usable(o))
 			return NULL;
-		if (found == NULL && kith_offer_reason(o) != KITH_REASON_LEFT &&
-		    kith_absence_of(app, o->member) != KITH_ABSENCE_DEPARTED)
+		if (found == NULL && !kith_absence_ends(app, o))
 			found = o;
 	}
 	return found;

@@ -48,7 +48,7 @@ static const struct object objects[] = {
 	{"Daemon", "config_path state_dir started:time"},
 	{"MemberCounts", "alive:int restarting:int suspect:int failed:int left:int"},
 	{"ServiceCounts", "names:int instances:int unusable:int"},
-	{"InstanceCounts", "name instances:int usable:int"},
+	{"InstanceCounts", "name instances:int usable:int retired:int"},
 	{"LocalNode",
 	 "name id state zone addrs:[]text version uptime_s:int self_health:int epoch:int "
 	 "seq:int certificate_not_after:time certificate_left_s:int"},

@@ -16,6 +16,7 @@ const REASONS = {
 	left: "the host left or shut down", failed: "the host failed",
 	unconfirmed: "the host is reported as failed", silent: "the host does not answer probes",
 	ejected: "ejected after failed requests", quarantined: "the host failed too often",
+	departed: "the host shut down", offline: "the host announced its stop", replaced: "the host was replaced",
 };
 const by = id => document.getElementById(id);
 let chosen = null; /* name of the member that is looked at, and from; null: this host */
@@ -258,7 +259,8 @@ function drawMap(members, origin) {
 const problem = p => make("li", {class: p.note ? "wait" : "warn"},
 	(p.member ? p.member + ": " : "") + p.message, " ", ...p.hint ? [make("kbd", {}, p.hint)] : []);
 
-const share = c => c.usable === c.instances ? "passing" : c.usable ? "warning" : "critical";
+const share = c => c.retired === c.instances ? "absent"
+	: c.usable + c.retired === c.instances ? "passing" : c.usable ? "warning" : "critical";
 
 /* Returns the worst first. A service that fails open counts critical instances as usable, but has lost all. */
 async function askLost(counts) {
@@ -266,15 +268,18 @@ async function askLost(counts) {
 		: await ask("services", {limit: LIMIT, filter: "state=critical meta.kith-fail-open=true"});
 	const open = new Set(services.filter(s => s.usable).map(s => s.name));
 	return counts.map(c => open.has(c.name) ? {...c, usable: 0, failsOpen: true} : c)
-		.filter(c => c.usable < c.instances).sort((a, b) => a.usable / a.instances - b.usable / b.instances);
+		.filter(c => c.usable + c.retired < c.instances)
+		.sort((a, b) => a.usable / a.instances - b.usable / b.instances);
 }
 
 /* Lists the worst services, each with its hosts by cause. */
 async function drawLost(lost) {
+	const {members} = lost.length === 0 ? {members: []} : await ask("members", {limit: LIMIT, filter: "state=failed"});
+	const absences = new Map(members.map(m => [m.id, REASONS[m.absence]]));
 	const worst = await Promise.all(lost.slice(0, LOST).map(async c => {
 		const {services} = await ask("services", {name: c.name, filter: "state!=passing state!=warning"});
 		const causes = groups(services.filter(s => !s.usable || c.failsOpen),
-			s => REASONS[s.reason] || s.reason + (s.note && ` (${s.note})`));
+			s => absences.get(s.node_id) || REASONS[s.reason] || s.reason + (s.note && ` (${s.note})`));
 		return {c, lines: [c.failsOpen ? `${c.name}: no instance passes, so it fails open`
 			: `${c.name}: ${part(c.instances - c.usable, c.instances, "instance")} out`,
 			...some([...causes].map(([cause, its]) =>
