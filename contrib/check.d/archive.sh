@@ -79,7 +79,7 @@ check "the installer leaves the state of a running kithd to root" bare '
 need "that kithd stops" on admin 'flock -w 60 /bare/var/lib/kith/lock true'
 check "BusyBox is enough to install and remove the programs" bare '
 	kith/install | grep "neither systemd nor OpenRC"
-	test $(stat -c %U /var/lib/kith/identity) = kith; /usr/local/sbin/kithd --check
+	test $(stat -c %U /var/lib/kith/identity) = kith; /usr/local/bin/kithd --check
 	kith/install --remove; test -z "$(find /usr -type f)"'
 
 # ---- systemd and OpenRC
