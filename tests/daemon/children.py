@@ -331,6 +331,13 @@ def start_waits_for_answers_but_not_after_a_stop(d):
     run = replica("lonely", seed="127.0.0.9:1")
     until(lambda: os.path.exists("lonely/kith/kithd.sock"))
     assert stop(run) == 143 and not text("lonely.pid")
+    run = replica("reloaded", seed="127.0.0.9:1", program=("sh", "-c", "kith wait 'service web>=1'"))
+    until(lambda: os.path.exists("reloaded/kith/kithd.sock"))
+    run.send_signal(SIGUSR1)
+    d.kith("-s", "reloaded/kith/kithd.sock", "wait", "members>=1")
+    seed = json.loads(d.kith("--json", "members", "a"))["members"][0]["addrs"][0]
+    d.kith("-s", "reloaded/kith/kithd.sock", "join", seed)
+    assert run.wait(PATIENCE_S) == 0
 
 
 def start_runs_kithd_as_long_as_the_program(d):

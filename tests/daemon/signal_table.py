@@ -4,6 +4,7 @@
 
 Each row is a signal, a target and a wrapper. ALL_SIGNALS=1 tries every combination.
 The target "name" is what pkill -f finds, "all" is a cgroup, and "key" is typed on a terminal.
+"children" is pkill -P, followed by a signal to the pid.
 """
 
 import concurrent.futures
@@ -48,7 +49,8 @@ WRAPPERS = {
 }
 QUICK = ["TERM group trap", "TERM group script", "TERM pid workers", "TERM all trap", "RT group workers",
          "RT name workers", "HUP group nohup", "STOP group workers", "KILL group trap",
-         "RT terminal-group workers", "RT terminal-name workers", "INT key trap"]
+         "RT terminal-group workers", "RT terminal-name workers", "TERM terminal-children none",
+         "INT key trap"]
 
 
 def is_comparable(name, target, wrapper):
@@ -105,7 +107,8 @@ class Job:
             return
         top = self.process.pid
         alike = [pid for pid in self.pids if text(f"/proc/{pid}/cmdline") == text(f"/proc/{top}/cmdline")]
-        receivers = {"pid": [top], "group": [-top], "name": alike, "all": self.pids}
+        receivers = {"pid": [top], "group": [-top], "name": alike, "all": self.pids,
+                     "children": [*(pid for pid in self.pids if stat(pid)[1] == top), top]}
         for pid in receivers[self.target.removeprefix("terminal-")]:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, SIGNALS[name])

@@ -30,6 +30,8 @@ struct keeper {
 	int64_t spared_until_ms;     /* the earliest time for SIGTERM */
 	struct kith_pids terminated; /* many servers take a second SIGTERM as "stop at once" */
 	struct kith_witness witness;
+	/* On a terminal, it confirms the keeper's copy, which may come from `pkill -P` instead. */
+	struct kith_witness second;
 	bool is_group_stopped, is_group_killed;
 	bool has_ended_leftover;
 };
@@ -105,6 +107,7 @@ static void read_signals(struct keeper *k)
 	struct kith_signal s;
 
 	kith_witness_update(&k->witness);
+	kith_witness_update(&k->second);
 	while (kith_signals_next(k->signals, &s)) {
 		if (s.number == SIGCHLD)
 			continue;
@@ -125,8 +128,8 @@ static bool find_all(const struct keeper *k, struct kith_pids *all)
 	if (k->pid > 0)
 		kith_pids_add(all, k->pid);
 	kith_descendants_find(all, k->program->script != NULL);
-	for (unsigned i = 0; i < all->count; i++)
-		if (all->at[i] == k->witness.pid)
+	for (unsigned i = all->count; i-- > 0;)
+		if (all->at[i] == k->witness.pid || all->at[i] == k->second.pid)
 			all->at[i] = all->at[--all->count];
 	/* Without /proc, a script's own process group is all that the keeper can reach. */
 	if (k->program->script != NULL && k->pid > 0 && getpgid(k->pid) == k->pid &&
@@ -213,6 +216,8 @@ static bool reap(struct keeper *k)
 	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
 		if (pid == k->witness.pid)
 			follow_witness(k, status);
+		if (pid == k->second.pid && !WIFSTOPPED(status))
+			k->second.pid = 0;
 		if (pid != k->pid || WIFSTOPPED(status))
 			continue;
 		k->pid = 0;
@@ -244,6 +249,10 @@ static void classify(struct keeper *k, int number)
 	if (k->witness.is_inside)
 		reap(k); /* the keeper's own copy may have come meanwhile */
 	is_for_group = kith_witness_take(&k->witness, number) || resumes;
+	if (!k->witness.is_inside) {
+		kith_witness_sync(&k->second, number);
+		is_for_group &= kith_witness_take(&k->second, number);
+	}
 	report(k, is_for_group ? KITH_KEEPER_FOR_GROUP : KITH_KEEPER_FOR_KITH);
 	if (is_for_group && number == SIGTERM && !k->witness.is_inside)
 		find_group(k, &k->terminated);
@@ -342,14 +351,18 @@ static bool choose_group(struct keeper *k)
 	if (k->program->is_companion)
 		setpgid(0, 0);
 	else if (k->program->script == NULL)
-		return kith_witness_start(&k->witness, k->link);
+		return kith_witness_start(&k->witness, k->link) &&
+		       (k->witness.is_inside || kith_witness_start_inside(&k->second, k->link));
 	return true;
 }
 
 void kith_keeper_run(const struct kith_program *program, int link)
 {
-	struct keeper k = {
-		.program = program, .link = link, .kith = getppid(), .witness = {.link = -1}};
+	struct keeper k = {.program = program,
+			   .link = link,
+			   .kith = getppid(),
+			   .witness = {.link = -1},
+			   .second = {.link = -1}};
 
 	(void)signal(SIGCHLD, SIG_DFL);
 	prctl(PR_SET_NAME, "kith-keeper");
@@ -362,6 +375,7 @@ void kith_keeper_run(const struct kith_program *program, int link)
 	if (k.pid > 0 && serve(&k))
 		end_all(&k);
 	kith_witness_end(&k.witness);
+	kith_witness_end(&k.second);
 	if (k.is_group_killed)
 		kill(0, SIGKILL); /* without /proc, only the program was found */
 	/* This comes last, because standard error may block. */

@@ -48,7 +48,7 @@ static bool has_terminal(void)
 	return terminal >= 0;
 }
 
-bool kith_witness_start(struct kith_witness *w, int unwanted_fd)
+bool kith_witness_start_inside(struct kith_witness *w, int unwanted_fd)
 {
 	int pair[2];
 	pid_t pid;
@@ -67,8 +67,16 @@ bool kith_witness_start(struct kith_witness *w, int unwanted_fd)
 		close(pair[0]);
 		return false;
 	}
-	*w = (struct kith_witness){.pid = pid, .link = pair[0], .is_inside = !has_terminal()};
-	setpgid(w->is_inside ? 0 : pid, 0);
+	*w = (struct kith_witness){.pid = pid, .link = pair[0], .is_inside = true};
+	return true;
+}
+
+bool kith_witness_start(struct kith_witness *w, int unwanted_fd)
+{
+	if (!kith_witness_start_inside(w, unwanted_fd))
+		return false;
+	w->is_inside = !has_terminal();
+	setpgid(w->is_inside ? 0 : w->pid, 0);
 	return true;
 }
 

@@ -5,7 +5,7 @@
  * The kernel does not report the target of a signal. The keeper therefore has a child, the witness,
  * and only one of the two is in kith's group. A signal that reaches that one alone was for the
  * group. A signal that reaches both was sent by name or to a cgroup, and may have missed the
- *program.
+ * program.
  *
  *	                     in kith's group     in another group
  *	without a terminal   witness             keeper, program
@@ -37,6 +37,8 @@ struct kith_witness {
 /* Starts the witness, and separates the groups. The witness closes `unwanted_fd`.
  * Block all signals first. Returns false with errno. */
 bool kith_witness_start(struct kith_witness *w, int unwanted_fd);
+/* The same without any change of groups. */
+bool kith_witness_start_inside(struct kith_witness *w, int unwanted_fd);
 /* Counts a signal that the keeper has received. */
 void kith_witness_add_own(struct kith_witness *w, int number);
 /* Counts the signals that the witness has reported, without waiting. */

@@ -495,6 +495,20 @@ static enum kith_exit start_daemon(struct run *run, const char *file)
 	return KITH_EXIT_YES;
 }
 
+/* A request to reload would kill a program that has no handlers yet, and it reads its files anyway. */
+static void drop_reloads(const struct run *run)
+{
+	static const int numbers[] = {SIGHUP, SIGUSR1, SIGUSR2};
+	sigset_t set;
+
+	sigemptyset(&set);
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
+		if (!is_stop(run, numbers[i]))
+			sigaddset(&set, numbers[i]);
+	while (sigtimedwait(&set, NULL, &(struct timespec){0}) > 0)
+		continue;
+}
+
 static enum kith_exit start(struct run *run)
 {
 	const char *file = kith_args_get(run->args, "start");
@@ -509,6 +523,8 @@ static enum kith_exit start(struct run *run)
 	got = file != NULL ? start_daemon(run, file) : KITH_EXIT_YES;
 	if (got != KITH_EXIT_YES)
 		return got;
+	if (file != NULL)
+		drop_reloads(run);
 	error = kith_child_start(&run->child, &run->program);
 	if (error == 0)
 		return KITH_EXIT_YES;
