@@ -107,10 +107,16 @@ def reissues():
             (7, TEN_YEARS, 3650, "an early repeat signs nothing"),
             (50, TEN_YEARS, 3700, "a later one extends"),
             (60, ("--zone", "z"), 3700, "a new zone keeps the end"),
-            (60, ("--zone", "z", "--days", "9"), 69, "--days also shortens")):
+            (61, ("--zone", "z", *TEN_YEARS), 3700, "a repeat after that signs nothing either"),
+            (61, ("--zone", "z", "--days", "8"), 69, "--days also shortens")):
         clock.set(day)
         said = reissue(a, *options)
         check(claim, last_day(a) == end_day, said)
+    reissue(a, *TEN_YEARS)
+    clock.set(62)
+    a.kith("admit", "b", "--ssh", "mock", "--reissue", "--days", "7")  # the mock keeps its ten years
+    reissue(a, "--zone", "y")
+    check("a shorter end counts although it never reached the host", last_day(a) <= 62 + 400)
     a.kith("authority", "vouch", "site", "--days", "900")
     said = [reissue(a, *TEN_YEARS, "-a", "site.authority") for _ in range(2)]
     check("a signer that ends earlier signs once", "nothing changed" in said[1], said)
@@ -181,7 +187,7 @@ def pool_tickets():
 def revoke_on_terminal(host, operand, typed):
     keyboard, terminal = pty.openpty()
     os.write(keyboard, typed)
-    code = subprocess.call([BUILD / "kith", "revoke", operand], env=host.env, stdin=terminal,
+    code = subprocess.call([BUILD / "kith", "revoke", *operand.split()], env=host.env, stdin=terminal,
                            stderr=terminal, timeout=30)
     os.write(terminal, b"END")
     shown = b""
@@ -205,6 +211,9 @@ def replaced_host():
     check("yes expels the live one", revoke_on_terminal(a, "db", b"yes\n")[0] == 0 and new.process.wait(30))
     third = admitted(clock, a, "db", "third")
     check("a script is not asked", a.ask("revoke", "db")["id"] == third.id)
+    for flag in "quiet", "json":
+        admitted(clock, a, "db", flag)
+        check(f"nor with --{flag} on a terminal", revoke_on_terminal(a, f"db --{flag}", b"\n")[0] == 0)
     admitted(clock, a, "db", "fourth")
     a.kith("authority", "renewer", "db")
     code, shown = revoke_on_terminal(a, old.id, b"\n")

@@ -184,25 +184,25 @@ enum kith_exit kith_loss_confirm(struct kith_cli *c, const struct kith_signer *s
 {
 	const struct kith_value namesakes = kith_reply_get(r->root, "namesakes");
 	struct kith_value_walk walk = kith_value_walk(namesakes);
-	struct kith_cli loud = {.err = c->err};
 	bool is_shared = kith_value_count(namesakes) > 0;
 	struct kith_value other;
 	char answer[8] = "";
 
 	for (size_t i = 0; i < signer->log.count; i++)
 		is_shared |= is_namesake(&signer->log.all[i], &m->mid, m->cert.name);
-	if (!is_shared || !kith_passphrase_may_ask())
+	/* A script can have a terminal too, as under ssh -t. */
+	if (!is_shared || c->json || c->quiet || !kith_passphrase_may_ask())
 		return KITH_EXIT_YES;
-	kith_cli_say(&loud, "Several identities are called %s:\n  %s  %s", m->cert.name, m->id,
+	kith_cli_say(c, "Several identities are called %s:\n  %s  %s", m->cert.name, m->id,
 		     m->state);
 	while (kith_value_next(&walk, &other))
-		kith_cli_say(&loud, "  %s  %s", kith_reply_text(r, other, "id", "?"),
+		kith_cli_say(c, "  %s  %s", kith_reply_text(r, other, "id", "?"),
 			     kith_reply_text(r, other, "state", "?"));
 	for (size_t i = 0; i < signer->log.count; i++) {
 		const struct kith_signed_entry *e = &signer->log.all[i];
 
 		if (is_namesake(e, &m->mid, m->cert.name) && !is_listed(namesakes, &e->id))
-			kith_cli_say(&loud, "  %s  only in the signing log", KITH_HEX(&e->id));
+			kith_cli_say(c, "  %s  only in the signing log", KITH_HEX(&e->id));
 	}
 	fputs("This expels the first one permanently. Type yes to go on: ", c->err);
 	if (fgets(answer, sizeof(answer), stdin) != NULL && strcasecmp(answer, "yes\n") == 0)

@@ -172,10 +172,13 @@ static int64_t former_end_s(const struct kith_signer *s, const struct kith_admit
 	struct kith_mid id;
 	int64_t ahead_s;
 
-	if (m->former != NULL && (int64_t)(m->former->serial / 1000) <= now_s + DAY_S)
-		return m->former->not_after;
 	kith_mid_make(&id, m->identity);
 	logged = kith_signed_find(&s->log, &id);
+	if (m->former != NULL && (int64_t)(m->former->serial / 1000) <= now_s + DAY_S &&
+	    (m->is_renewal || logged == NULL ||
+	     logged->cert.serial / 1000 <= m->former->serial / 1000))
+		return m->former
+			->not_after; /* kith_confirm() has compared a renewal with the logs */
 	if (logged == NULL)
 		return 0;
 	ahead_s = (int64_t)(logged->cert.serial / 1000) - now_s;

@@ -176,25 +176,19 @@ static enum kith_exit check_identity(struct admission *x)
 	return KITH_EXIT_YES;
 }
 
-static int64_t end_if_signed_s(const struct admission *x, uint64_t unix_ms)
-{
-	struct kith_certificate cert = x->host.cert;
-
-	cert.serial = unix_ms;
-	cert.not_after = (uint32_t)(unix_ms / 1000 + x->m->days * DAY_S);
-	kith_current_scope_shorten(x->signer, &cert);
-	return cert.not_after;
-}
-
 /* A repeated command does not restart kithd to gain less than a hundredth of the lifetime. */
 static bool has_other_days(const struct admission *x)
 {
-	const int64_t end_s = x->host.cert.not_after;
+	struct kith_certificate cert = x->host.cert;
+	int64_t gain_s;
 
-	return x->m->days != KITH_ADMIT_DAYS_ANY &&
-	       (llabs(end_if_signed_s(x, x->host.cert.serial) - end_s) > 1 ||
-		end_if_signed_s(x, kith_admit_unix_ms()) - end_s >
-			(int64_t)x->m->days * DAY_S / 100);
+	if (x->m->days == KITH_ADMIT_DAYS_ANY)
+		return false;
+	cert.serial = kith_admit_unix_ms();
+	cert.not_after = (uint32_t)(cert.serial / 1000 + x->m->days * DAY_S);
+	kith_current_scope_shorten(x->signer, &cert);
+	gain_s = (int64_t)cert.not_after - x->host.cert.not_after;
+	return gain_s < -1 || gain_s > (int64_t)x->m->days * DAY_S / 100;
 }
 
 /* Returns the reason why the host's certificate is not the wanted one, or NULL. */
@@ -249,6 +243,12 @@ static enum kith_exit install_certificate(struct admission *x)
 	if (x->host.len > 0 && new.not_after < old->not_after)
 		kith_cli_say(x->c, "%s: the new certificate ends earlier, on %s", new.name,
 			     kith_admit_date(new.not_after, date));
+	/* A thief of the former root may have chosen that end. */
+	if (x->host.len > 0 && !x->is_member && new.not_after == old->not_after)
+		kith_cli_say(
+			x->c,
+			"%s: keeps the end that another authority gave it, %s; --days sets another",
+			new.name, kith_admit_date(new.not_after, date));
 	x->widened = kith_former_warn_host(x->c, &x->signer->log, &x->file);
 	if (x->host.len > 0 &&
 	    (kith_limits_widened(kith_limits_of_host(old), kith_limits_of_host(&new)) &
