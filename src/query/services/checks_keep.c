@@ -51,7 +51,7 @@ static void restore(struct kith_checks *c, struct entry *e, kith_us now,
 	/* The initial health bridges the start of a server, which may not have started this time.
 	 */
 	e->has_lapsed = !is_believed && is_ttl(e) && s->is_of_server &&
-			e->shown.health != KITH_SERVICE_CRITICAL;
+			(e->shown.health != KITH_SERVICE_CRITICAL || s->needs_pass);
 	if (e->has_lapsed) {
 		e->shown.health = KITH_SERVICE_CRITICAL;
 		e->shown.needs_pass = true;
