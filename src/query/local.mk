@@ -158,6 +158,7 @@ libkith_query_la_SOURCES = \
 	%D%/services/offers_queue.c \
 	%D%/services/offers_queue.h \
 	%D%/services/offers_session.c \
+	%D%/services/offers_twin.c \
 	%D%/services/offers_unsigned.c \
 	%D%/services/offers_withheld.c \
 	%D%/services/owner.c \

@@ -64,6 +64,7 @@ def a_shutdown_ends_the_initial_status_of_a_server(d):
     d.process.send_signal(signal.SIGPWR)
     until(lambda: " daemon.shutdown" in d.log())
     d.restart()
+    d.restart()
     d.kith("reload")
     put(d, "agent/service/register", Name="leader", Port=1, Tags=["keeps-its-check"])
     assert [checks(d, name)[0] for name in (*servers, "fixed", "job")] == 4 * ["critical"] + ["passing"]
@@ -78,14 +79,33 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
         put(d, "catalog/register", Node=node, Address="127.0.0.1",
             Service={"Service": "db", "Tags": tags, **fields})
 
+    def has_tags(*tags):
+        published = [row["ServiceTags"] for row in d.json("/v1/catalog/service/db")]
+        return instances(d, "db") == [("db", 1, list(tags), {"k": "v"})] and published == [list(tags)]
+
+    def register():
+        put(d, "agent/service/register", Name="db", Port=1, Tags=["own"], Meta={"k": "v"},
+            Check={"TTL": "1h"})
+
     tag("early")
-    put(d, "agent/service/register", Name="db", Port=1, Meta={"k": "v"}, Check={"TTL": "1h"})
+    register()
     d.kith("check", "db", "warn")
+    until(lambda: has_tags("early"))
     for tags in ["primary", "x"], [], ["replica"]:
-        tag(*tags, Port=2)
-        assert instances(d, "db") == [("db", 1, tags, {"k": "v"})], instances(d, "db")
+        tag(*tags, Port=1)
+        until(lambda: has_tags(*tags or ["own"]))
     d.kill_and_restart()
-    assert instances(d, "db")[0][2] == ["replica"] and checks(d, "db") == ["warning"]
+    assert has_tags("replica") and checks(d, "db") == ["warning"]
+    d.kith("deregister", "db")
+    d.kill_and_restart()
+    assert instances(d, "db") == d.json("/v1/catalog/service/db") == []
+    register()
+    until(lambda: has_tags("replica"))
+    tag("other", Port=2)
+    assert sorted(row[:3] for row in instances(d, "db")) == [("@A:db", 2, ["other"]), ("db", 1, ["own"])]
+    tag("primary")
+    put(d, "catalog/deregister", Node="a", ServiceID="db")
+    until(lambda: has_tags("own"))
     tag(node="b")
     tag(ID="second")
     assert sorted(row[0] for row in instances(d, "db")) == ["@A:second", "@b:db", "db"]

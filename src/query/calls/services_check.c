@@ -58,7 +58,8 @@ static void write_states(struct kith_writer *w, const struct kith_offers *offers
 
 	kith_write_key_map(w, "states");
 	for (uint32_t i = 0; offers != NULL && (offer = kith_offers_at(offers, i)) != NULL; i++)
-		kith_write_key_text(w, offer->id, kith_offers_state(offers, offer));
+		if (!offer->catalog.is_twin)
+			kith_write_key_text(w, offer->id, kith_offers_state(offers, offer));
 	kith_write_end(w);
 }
 

@@ -478,18 +478,6 @@ void kith_definition_def(const struct kith_definition *d, struct kith_service_de
 	def->meta = (struct kith_bytes){at, d->meta_len};
 }
 
-bool kith_definition_take_tags(struct kith_definition *d, const struct kith_definition *from)
-{
-	const size_t at = (size_t)d->addrs_len + d->ports_len;
-
-	if (at + from->tags_len + d->meta_len > sizeof(d->values))
-		return false;
-	memmove(d->values + at + from->tags_len, d->values + at + d->tags_len, d->meta_len);
-	memcpy(d->values + at, from->values + from->addrs_len + from->ports_len, from->tags_len);
-	d->tags_len = from->tags_len;
-	return true;
-}
-
 void kith_write_ports(struct kith_writer *w, struct kith_bytes ports)
 {
 	struct kith_bytes name;

@@ -48,6 +48,7 @@ struct kith_catalog_state {
 	char checks[KITH_CATALOG_CHECKS_BYTES + 1];
 	uint16_t node_bytes; /* the length of the node's name in the id; 0: unknown */
 	bool is_at_node;     /* the service has no address of its own */
+	bool is_twin;        /* see offers_twin.c; stays set when the server is deregistered */
 };
 
 struct kith_definition {
@@ -116,8 +117,6 @@ void kith_definition_write(struct kith_writer *w, const struct kith_definition *
 void kith_definition_write_checks(struct kith_writer *w, const struct kith_definition *d);
 /* As the node wants it: not in maintenance. It borrows from d. */
 void kith_definition_def(const struct kith_definition *d, struct kith_service_def *def);
-/* Replaces the tags of d. Returns false, and changes nothing, if they do not fit. */
-bool kith_definition_take_tags(struct kith_definition *d, const struct kith_definition *from);
 bool kith_definition_is_same(const struct kith_definition *a, const struct kith_definition *b);
 /* Returns "added" if `old` is NULL, else "changed" or "none". */
 const char *kith_definition_change(const struct kith_definition *old, const struct kith_definition *d);

@@ -8,6 +8,7 @@
  *	offers_keep.c    what outlives a restart
  *	offers_queue.c   registrations that wait for their id
  *	offers_session.c how long a session lasts
+ *	offers_twin.c    registrations in Consul's catalogue that repeat a service of this host
  *	offers_withheld.c services that cannot be published now
  */
 #ifndef KITH_QUERY_OFFERS_IN_H
@@ -104,6 +105,17 @@ bool kith_offers_find_family(const struct kith_offers *o, struct kith_definition
 struct kith_bytes kith_offers_absent_address(const struct kith_offers *o, const struct kith_definition *d);
 /* Updates o->advertised. Returns true if the member's addresses or certificate have changed. */
 bool kith_offers_follow_self(struct kith_offers *o);
+
+/* offers_twin.c */
+/* Returns the service whose id `d` repeats, or NULL. */
+const struct kith_definition *kith_twin_original(const struct kith_offers *o,
+						 const struct kith_definition *d);
+/* Sets d->catalog.is_twin if `d` describes the same server as that service. */
+void kith_twin_mark(const struct kith_offers *o, struct kith_definition *d);
+void kith_twin_lend_tags(const struct kith_offers *o, const struct kith_definition *own,
+			 struct kith_service_def *def);
+/* Withdraws a twin's record, after the twin or its original was put. */
+void kith_twin_settle(struct kith_offers *o, kith_us now, struct kith_definition *offer, bool is_new);
 
 /* offers_withheld.c */
 /* Returns the obstacle of `d` if the service may wait for its end, else 0. */

@@ -89,6 +89,8 @@ static void write_catalog(const struct kith_catalog_state *catalog, struct kith_
 	kith_write_key_text(w, "catalog_checks", catalog->checks);
 	kith_write_key_u64(w, "node_bytes", catalog->node_bytes);
 	kith_write_key_bool(w, "at_node", catalog->is_at_node);
+	if (catalog->is_twin)
+		kith_write_key_bool(w, "twin", true);
 }
 
 /* A shutdown may be cancelled, so it keeps the sessions whose end the next process can see. */
@@ -215,6 +217,7 @@ static int restore_offer(struct kith_offers *o, kith_us now, struct kith_value m
 	    !copy_text(map, "catalog_checks", d.catalog.checks, KITH_CATALOG_CHECKS_BYTES))
 		return KITH_EMALFORMED;
 	(void)kith_value_bool(kith_value_get(map, "at_node"), &d.catalog.is_at_node);
+	(void)kith_value_bool(kith_value_get(map, "twin"), &d.catalog.is_twin);
 	(void)kith_value_u64(kith_value_get(map, "node_bytes"), &node_bytes);
 	d.catalog.node_bytes = (uint16_t)node_bytes;
 	d.owner.is_app = kith_value_u64(kith_value_get(map, "owner"), &uid);

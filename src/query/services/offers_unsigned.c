@@ -17,6 +17,8 @@ static int scan_unsigned(struct kith_directory *d)
 		struct kith_verdict verdict;
 		struct kith_service s;
 
+		if (offer->catalog.is_twin)
+			continue;
 		kith_offers_def(d->local, offer, &verdict, &def);
 		s = (struct kith_service){
 			.owner = self.mid,

@@ -372,7 +372,8 @@ static bool read_service(struct request *q, struct kith_definition *d)
 	const struct kith_definition *from = old != NULL ? old : find(q, kith_bytes_of(""));
 	struct kith_bytes address;
 
-	if (!take_text(&q->g, kith_consul_get(q->body, "Service"), "Address", &address) ||
+	if (!kith_consul_read_external(q->body, q->offers, d, q->g.no) ||
+	    !take_text(&q->g, kith_consul_get(q->body, "Service"), "Address", &address) ||
 	    !kith_consul_review(&q->g, KITH_CONSUL_CATALOG, q->body, d->ignored))
 		return false;
 	if (old != NULL)
@@ -382,6 +383,7 @@ static bool read_service(struct request *q, struct kith_definition *d)
 	(void)remove_checks(d->catalog.checks, kith_bytes_of(""), old != NULL ? '\0' : 's');
 	d->catalog.is_at_node = address.len == 0 || kith_address_is_loopback(address);
 	d->catalog.node_bytes = (uint16_t)q->node.len;
+	d->catalog.is_twin = false;
 	q->wanted = d;
 	return may_claim(q, kith_offers_find(q->offers, d->id)) && amend(q, d);
 }
@@ -423,52 +425,9 @@ static bool read_node(struct request *q)
 	return true;
 }
 
-/* Returns the service of this member that the request repeats, or NULL. Another name or a foreign
- * address makes it another server. */
-static const struct kith_definition *find_own(const struct request *q,
-					      const struct kith_definition *wanted)
-{
-	const struct kith_definition *d;
-	struct kith_service_def def;
-	struct kith_bytes address;
-	struct kith_member self;
-
-	kith_offers_self(q->offers, &self);
-	if (!is_same(q->node, kith_bytes_of(self.name)))
-		return NULL;
-	kith_definition_def(wanted, &def);
-	address = first_of(def.addrs);
-	for (uint32_t at = 0; (d = kith_offers_at(q->offers, at)) != NULL; at++) {
-		kith_definition_def(d, &def);
-		if (is_same(kith_bytes_of(d->id), q->service) &&
-		    is_same(kith_bytes_of(d->name), kith_bytes_of(wanted->name)) &&
-		    (address.len == 0 || kith_offers_is_own(q->offers, address) ||
-		     is_same(address, first_of(def.addrs))))
-			return d;
-	}
-	return NULL;
-}
-
-/* Consul's agent reverts everything but the tags. An earlier request may have left a twin. */
-static int retag(const struct request *q, const struct kith_definition *own,
-		 const struct kith_definition *wanted)
-{
-	const struct kith_definition *twin;
-	struct kith_definition d;
-	int rc;
-
-	kith_definition_copy(&d, own);
-	if (!kith_definition_take_tags(&d, wanted))
-		return KITH_ETOOBIG;
-	rc = kith_offers_put(q->offers, q->c->t.now, &d, d.origin, d.session);
-	twin = find(q, q->service);
-	return rc == 0 && twin != NULL ? kith_offers_drop(q->offers, q->c->t.now, twin->id) : rc;
-}
-
 int kith_consul_external_register(struct kith_http_call *c, struct kith_value body,
 				  struct kith_definition *d, struct kith_consul_refusal *no)
 {
-	const struct kith_definition *own = NULL;
 	struct request q;
 	int rc;
 
@@ -476,17 +435,12 @@ int kith_consul_external_register(struct kith_http_call *c, struct kith_value bo
 	if (!begin(&q, c, body, no) || !read_node(&q))
 		return KITH_EINVAL;
 	rc = amend_others(&q, d, true);
-	if (rc == 0 && q.service.len > 0) {
-		if (!kith_consul_read_external(body, q.offers, d, no))
-			return KITH_EINVAL;
-		own = find_own(&q, d);
-		if (own == NULL)
-			rc = read_service(&q, d) ? put(&q, d, true) : KITH_EINVAL;
-	}
-	if (rc == 0 && own == NULL && !check_other_hosts(&q))
+	if (rc == 0 && q.service.len > 0)
+		rc = read_service(&q, d) ? put(&q, d, true) : KITH_EINVAL;
+	if (rc == 0 && !check_other_hosts(&q))
 		return KITH_EINVAL;
 	if (rc == 0 && q.service.len > 0)
-		rc = own != NULL ? retag(&q, own, d) : put(&q, d, false);
+		rc = put(&q, d, false);
 	return rc == 0 ? amend_others(&q, d, false) : rc;
 }
 
