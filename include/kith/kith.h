@@ -92,7 +92,7 @@ enum kith_out_kind {
 	KITH_OUT_TRACE         /* `data` is one line of text about one decision, no newline */
 };
 
-/* Events: name, text, meaning. Ignore any kind >= KITH_EVENT_COUNT; later releases add none unasked. */
+/* Name, text, meaning. Ignore an unknown kind (>= KITH_EVENT_COUNT); later releases add none unasked. */
 #define KITH_EVENTS(X) \
 	X(JOINED, joined, "a member joined, or returned after it left or was forgotten") \
 	X(ALIVE, alive, "a member refuted a suspicion, or is back from a restart or failure") \
