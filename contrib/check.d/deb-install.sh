@@ -289,6 +289,10 @@ exec = yes
 check.exec = cat /proc/loadavg
 [service.process]
 check.exec = pidof systemd-journald
+[service.pattern]
+check.exec = pgrep -f systemd-journald || exit 2
+[service.dead]
+check.exec = pgrep -f dead-server || exit 2
 [service.ionice]
 check.exec = ionice -c 3 true
 [service.home]
@@ -314,13 +318,17 @@ done
 for case in 'other-file:No such file' 'other-failure:is empty' 'other-right:Permission denied'; do
 	check "the check ${case%:*} keeps its own note" note_of "${case%:*}" "${case#*:}"
 done
+check "a live server that pgrep -f cannot see stays in the answers, with a note" on a '
+	kith wait "service pattern>=1"; kith --json status | grep check_blind'
 unit kithd.service.d/cures.conf "$(cat "$work/a/usr/share/kith/command-checks.conf")" \
 	ProtectHome=no PrivateTmp=no PrivateDevices=no ReadWritePaths=/srv
 check "each cure works" on a '
 	systemctl restart kithd
-	for name in proc process ionice home tmp device write; do
+	for name in proc process pattern ionice home tmp device write; do
 		kith wait "service $name>=1"; timeout 60 sh -c "until kith --plain check $name | grep ^passing; do sleep 0.1; done"
 	done'
+check "pgrep -f then fails for a dead server, and the note ends" until_true on a '
+	kith --plain check dead | grep ^critical; kith --json status >status; not grep check_blind status'
 on a 'rm /home/ready; systemctl restart kithd'
 check "a lifted restriction is not blamed" note_of home 'cat: /home/ready: No such file'
 on a 'rm -r /etc/kith/conf.d/sandbox.conf /etc/systemd/system/kithd.service.d

@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/shell.h"
 #include "daemon/build_id.h"
+#include "daemon/checks/sandbox.h"
 #include "files/seed.h"
 #include "query/state/problems.h"
 #include <errno.h>
@@ -233,6 +234,20 @@ static const char *send_error(void *ctx, const struct kith_addr *to)
 	return error != 0 ? strerror(error) : NULL;
 }
 
+static void blind_checks(const struct kith_checks *checks, struct kith_condition *s)
+{
+	const struct kith_checked *c;
+
+	for (uint32_t i = 0; (c = kith_checks_at(checks, i)) != NULL; i++)
+		if (c->check.kind == KITH_CHECK_EXEC && c->health == KITH_SERVICE_PASSING &&
+		    kith_sandbox_blinds(c->check.target)) {
+			kith_problem(s, KITH_PROBLEM(CHECK_BLIND),
+				     "the check %s cannot see other users' processes, and may pass for a dead server",
+				     c->check.id);
+			return;
+		}
+}
+
 static void problems(void *ctx, struct kith_condition *s)
 {
 	struct kith_daemon *d = ctx;
@@ -271,6 +286,7 @@ static void problems(void *ctx, struct kith_condition *s)
 	if (kith_dns_domains_refused(d->conf, &d->nss_notice))
 		kith_problem(s, KITH_PROBLEM(NSS_DOMAIN_UNLISTED, .hint = d->nss_notice.hint),
 			     "%s", d->nss_notice.text);
+	blind_checks(kith_offers_checks(d->offering.offers), s);
 	kith_limits_problems(d, s);
 }
 

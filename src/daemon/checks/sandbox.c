@@ -140,6 +140,7 @@ static bool misses_file(const char *command, const char *output, const char *dir
 	return false;
 }
 
+#define PROCESS_LISTERS "pgrep", "pidof", "pkill", "ps"
 #define DROP_IN "; add the drop-in command-checks.conf"
 
 static const struct {
@@ -178,10 +179,7 @@ static const struct {
 	 {"\"no new privileges\"", "cap_set_proc: Operation not permitted"},
 	 forbids_privileges,
 	 "kithd's sandbox forbids gaining privileges; use a TTL check instead"},
-	{runs,
-	 {"pgrep", "pidof", "pkill", "ps"},
-	 hides_proc,
-	 "kithd's sandbox hides other processes" DROP_IN},
+	{runs, {PROCESS_LISTERS}, hides_proc, "kithd's sandbox hides other processes" DROP_IN},
 };
 
 const char *kith_sandbox_explain(const char *command, const char *output)
@@ -197,4 +195,19 @@ const char *kith_sandbox_explain(const char *command, const char *output)
 			    rules[i].is_in_force())
 				return rules[i].explanation;
 	return NULL;
+}
+
+bool kith_sandbox_hides_processes(void)
+{
+	return hides_proc();
+}
+
+bool kith_sandbox_blinds(const char *command)
+{
+	static const char *const listers[] = {PROCESS_LISTERS};
+
+	for (size_t i = 0; i < sizeof listers / sizeof *listers; i++)
+		if (runs(command, "", listers[i]))
+			return hides_proc();
+	return false;
 }

@@ -6,8 +6,11 @@
  * It is kithd's own program, started again under another name, and so holds no secret.
  *
  * The command travels in the environment. In the arguments of the supervisor or the shell, it
- * would let a check such as `pgrep -f NAME` find itself.
+ * would let a check such as `pgrep -f NAME` find itself. Where other processes are hidden, that
+ * check would fail for a live server, so there the arguments have the command too, and the status
+ * warns.
  */
+#include "daemon/checks/sandbox.h"
 #include "daemon/checks/spawn.h"
 #include "fetch/words.h"
 #include <dirent.h>
@@ -66,7 +69,8 @@ static int spawn_with_command(pid_t *pid, const char *program, const char *const
 int kith_spawn_shell(pid_t *pid, const char *command, int output)
 {
 	static const char script[] = "eval \"unset " COMMAND_VARIABLE "; $" COMMAND_VARIABLE "\"";
-	const char *const argv[] = {"/bin/sh", "-c", script, NULL};
+	const char *const argv[] = {"/bin/sh", "-c",
+				    kith_sandbox_hides_processes() ? command : script, NULL};
 
 	return spawn_with_command(pid, argv[0], argv, command, output);
 }
@@ -161,14 +165,15 @@ void kith_supervise_if_asked(int argc, char **argv)
 {
 	const char *command = getenv(COMMAND_VARIABLE);
 
-	if (argc == 2 && command != NULL && strcmp(argv[0], supervisor_name) == 0)
+	if (argc >= 2 && command != NULL && strcmp(argv[0], supervisor_name) == 0)
 		_exit(supervise((pid_t)strtol(argv[1], NULL, 10), command));
 }
 
 int kith_spawn_command(pid_t *pid, const char *command, int output)
 {
 	char self[16];
-	const char *const argv[] = {supervisor_name, self, NULL};
+	const char *const argv[] = {supervisor_name, self,
+				    kith_sandbox_hides_processes() ? command : NULL, NULL};
 
 	snprintf(self, sizeof self, "%d", (int)getpid());
 	return spawn_with_command(pid, "/proc/self/exe", argv, command, output);

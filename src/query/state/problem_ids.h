@@ -30,6 +30,8 @@
 	  "on the host with the authority file: kith renew --all --within 30; hosts that joined "  \
 	  "by ticket need a new ticket")                                                           \
 	X(CHAOS, "chaos", FAULT, "kith chaos off")                                                 \
+	X(CHECK_BLIND, "check_blind", NOTE,                                                        \
+	  "let kithd see them; see Command checks in kith-install(7)")                             \
 	X(CHECK_FAILING, "check_failing", NOTE, "kith check shows its target")                     \
 	X(CLOCK_DIFFERS, "clock_differs", FAULT,                                                   \
 	  "set the clock: chronyc makestep, or timedatectl")                                       \
