@@ -33,6 +33,8 @@ def renewer():
     check("a renewer has no cluster key", "cluster-key" not in keys[0])
     clock.set(24)
     first.start()
+    status = first.kith("status", code=None).stdout
+    check("status shows this host's expiry once", "\n  keys " in status and "\n  expiry " not in status, status)
     for host in own, other, guest:
         host.start(first)
     until(lambda: all(first.sees(host) for host in (own, other, guest)))
@@ -58,6 +60,7 @@ def renewer():
     expiry = first.ask("status")["expiry"]
     check("status shows the next expiry",
           expiry["name"] in ("other", "guest") or expiry["kind"] == "ticket", expiry)
+    check("in a line of its own", "\n  expiry " in first.kith("status", code=None).stdout)
 
     guest.install(first.kith("ticket", "--ttl", "40d", *ROOT).stdout, "--ticket")
     check("a running member takes another ticket",

@@ -71,6 +71,15 @@ static void print_head(struct kith_cli *c, struct kith_reply *r)
 		"", kith_reply_text(r, r->root, "cluster.name", "?"));
 }
 
+static bool is_next_expiry_local(struct kith_reply *r)
+{
+	return strcmp(kith_reply_text(r, r->root, "expiry.kind", ""), "certificate") == 0 &&
+	       strcmp(kith_reply_text(r, r->root, "expiry.name", ""),
+		      kith_reply_text(r, r->root, "self.name", "?")) == 0 &&
+	       strcmp(kith_reply_text(r, r->root, "expiry.not_after", ""),
+		      kith_reply_text(r, r->root, "self.certificate_not_after", "?")) == 0;
+}
+
 static void print_self(struct kith_cli *c, struct kith_reply *r)
 {
 	struct kith_value self = kith_reply_get(r->root, "self");
@@ -87,6 +96,8 @@ static void print_self(struct kith_cli *c, struct kith_reply *r)
 	else
 		fprintf(c->out, "  keys      certificate expires in %s\n",
 			kith_age_text(kith_reply_real(self, "certificate_left_s", -1), left));
+	if (is_next_expiry_local(r))
+		return;
 	if (kith_reply_real(r->root, "expiry.left_s", -1) >= 0)
 		fprintf(c->out, "  expiry    next in %s: %s %s\n",
 			kith_age_text(kith_reply_real(r->root, "expiry.left_s", -1), left),

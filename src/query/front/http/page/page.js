@@ -322,7 +322,7 @@ async function drawMember(s) {
 	if (chosen === null) {
 		const me = s.self, days = Math.floor(me.certificate_left_s / 86400);
 		drawFacts(me.name, me.state, "this host", {Zone: me.zone, Address: me.addrs.join(" "),
-			Uptime: span(1000 * me.uptime_s), "Local health": me.self_health ? me.self_health + " of 8, 0 is best" : "good",
+			Uptime: span(1000 * me.uptime_s), "Self-health": me.self_health ? me.self_health + " of 8, 0 is best" : "good",
 			"Last answer": ago(s.sync.answered_age_ms), Certificate: days < 0 ? "expired" : count(days, "day") + " left"});
 		return;
 	}
