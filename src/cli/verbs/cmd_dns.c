@@ -114,9 +114,9 @@ const struct kith_verb kith_verb_dns = {
 	.args = "NAME [TYPE]",
 	.synopsis = "show this host's DNS answer for a name",
 	.help = "Looks up NAME; see kith-dns(7). The domain is optional: web.service. TYPE is A,\n"
-		"AAAA, SRV, TXT and so on (default: all). -v adds the additional records and\n"
-		"shows why each instance or address is included or omitted. Exits with 1 if there\n"
-		"is no record.",
+		"AAAA, SRV, TXT and so on (default: ANY, which gives no SRV). -v adds the\n"
+		"additional records and shows why each instance or address is included or\n"
+		"omitted. Exits with 1 if there is no record.",
 	.example = "web.service SRV",
 	.operands_min = 1,
 	.operands_max = 2,

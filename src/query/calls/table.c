@@ -81,7 +81,7 @@ const struct kith_call kith_calls[] = {
 	    ARGS(MAY("prefix", TEXT)), HTTP(GET, "/stats", "counters")),
 
 	ROW("register", CHANGE, kith_services_register, OPEN_TO(APP),
-	    HTTP(PUT, "/services/:id", "registers a local service"),
+	    HTTP(PUT, "/services/:id", "registers or replaces a local service"),
 	    ARGS(NEED("name", TEXT), KITH_SERVICE_FIELDS(KITH_FIELD_ARG) MAY_SHOWN("health", TEXT),
 		 MAY("note", TEXT), MAY("checks", MAPS), MAY("session", BOOL), MAY("lasting", BOOL),
 		 MAY("inherited", BOOL))),
