@@ -31,6 +31,8 @@ def validate(document, schema, value, where):
         assert schema["format"] == "int64" and abs(value) < 2**63, where
     elif schema.get("format") == "date-time":
         assert re.fullmatch(r"\d{4}-\d\d-\d\dT[\d:.]{12}Z", value), where
+    elif schema["type"] == "string" and "\n- `" in schema.get("description", ""):
+        assert f"`{value}`" in schema["description"], f"{where} is {value}: explain it in http_meanings.c"
     elif schema["type"] == "array":
         for item in value:
             validate(document, schema["items"], item, where + "[]")

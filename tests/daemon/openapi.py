@@ -11,6 +11,14 @@ import http_lib
 from harness import Process
 from interop import BUILD, until
 
+# These names explain themselves. Every other field or argument needs a row in http_meanings.c.
+PLAIN = set("""
+    Idempotency-Key addr addrs alive answers at attempts authorities body certificate_not_after changes
+    checks config_path data delay_ms entries failed failovers health_since history id instances kithd left
+    libkith member members message meta method name node_id not_after ok output port problems protocol_max
+    protocol_min renewed restarting seeds service services since_unix_ms started state_age_ms state_dir
+    stopping suspect tags timeout_ms tls ttl_s until_unix_ms uptime_s version vouched zone""".split())
+
 
 class Daemon(http_lib.Daemon):
     options = [*http_lib.Daemon.options, "chaos.allow=yes"]
@@ -24,6 +32,27 @@ def the_document_is_whole(d):
     responses = json.dumps([d.document["components"], *(o["responses"] for _, _, o in d.operations())])
     assert '"properties": {}' not in responses, "a call or an object has no row in http_schema.c"
     assert text.count('"integer"') == text.count('"int64"')
+
+
+def fields(node):
+    """Yields the name and the definition of each property and parameter below a node of the document."""
+    if isinstance(node, dict):
+        yield from node.get("properties", {}).items()
+        yield from ((parameter["name"], parameter) for parameter in node.get("parameters", []))
+        node = list(node.values())
+    if isinstance(node, list):
+        for child in node:
+            yield from fields(child)
+
+
+def each_field_is_explained(d):
+    calls = [o for _, _, o in d.operations() if "operationId" in o]
+    found = list(fields([d.document["components"], calls]))
+    bare = {name for name, field in found if not field.keys() & {"description", "$ref"}}
+    assert bare <= PLAIN, f"describe {sorted(bare - PLAIN)} in http_meanings.c"
+    assert PLAIN <= bare, f"remove {sorted(PLAIN - bare)} from PLAIN"
+    assert all(len(field) == 1 for _, field in found if "$ref" in field), "a $ref hides its siblings"
+    assert "\n- `slow`: it answers, but" in dict(found)["verdict"]["description"]
 
 
 def a_generated_client_can_send_everything(d):
@@ -136,5 +165,6 @@ def a_pick_takes_a_filter(d):
 
 
 if __name__ == "__main__":
-    http_lib.main(Daemon, [the_document_is_whole, a_generated_client_can_send_everything,
-                           responses_fit_their_schemas, a_pick_takes_a_filter])
+    http_lib.main(Daemon, [the_document_is_whole, each_field_is_explained,
+                           a_generated_client_can_send_everything, responses_fit_their_schemas,
+                           a_pick_takes_a_filter])

@@ -34,7 +34,8 @@ def renewer():
     clock.set(24)
     first.start()
     status = first.kith("status", code=None).stdout
-    check("status shows this host's expiry once", "\n  keys " in status and "\n  expiry " not in status, status)
+    check("status shows this host's expiry once",
+          "\n  keys " in status and "\n  expiry " not in status, status)
     for host in own, other, guest:
         host.start(first)
     until(lambda: all(first.sees(host) for host in (own, other, guest)))

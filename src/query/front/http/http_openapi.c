@@ -2,6 +2,7 @@
 #include "query/front/http/http_openapi.h"
 #include "query/codec/calls.h"
 #include "query/codec/json.h"
+#include "query/front/http/http_meanings.h"
 #include "query/front/http/http_schema.h"
 #include "query/front/http/http_watch.h"
 
@@ -9,7 +10,7 @@
 
 /* --- arguments ------------------------------------------------------------------------------- */
 
-static void write_schema(struct kith_writer *w, enum kith_arg_type type)
+static void write_schema(struct kith_writer *w, enum kith_arg_type type, const char *description)
 {
 	static const char *const types[] = {
 		[KITH_ARG_TEXT] = "text",       [KITH_ARG_BYTES] = "text",     [KITH_ARG_TEXTS] = "[]text",
@@ -17,22 +18,29 @@ static void write_schema(struct kith_writer *w, enum kith_arg_type type)
 		[KITH_ARG_UINT] = "int",        [KITH_ARG_INT] = "int",        [KITH_ARG_BOOL] = "bool",
 	};
 
-	kith_schema_write(w, types[type]);
+	kith_schema_write(w, types[type], description);
 }
 
 enum place { PATH, QUERY, QUERY_REQUIRED };
 
 static void write_parameter(struct kith_writer *w, const char *name, size_t len, enum place place,
-			    enum kith_arg_type type)
+			    enum kith_arg_type type, const char *description)
 {
 	kith_write_map(w);
 	kith_write_key(w, "name");
 	kith_write_textn(w, name, len);
 	kith_write_key_text(w, "in", place == PATH ? "path" : "query");
 	kith_write_key_bool(w, "required", place != QUERY);
+	kith_schema_describe(w, description);
 	kith_write_key(w, "schema");
-	write_schema(w, type);
+	write_schema(w, type, NULL);
 	kith_write_end(w);
+}
+
+static void write_argument(struct kith_writer *w, const struct kith_call *call, const char *name,
+			   enum place place, enum kith_arg_type type)
+{
+	write_parameter(w, name, strlen(name), place, type, kith_argument_meaning(call->name, name));
 }
 
 /* Whether the path has the argument in it. */
@@ -61,30 +69,30 @@ static void write_parameters(struct kith_writer *w, const struct kith_http_route
 	while ((p = strchr(p, ':')) != NULL) {
 		const size_t len = strcspn(++p, "/");
 
-		write_parameter(w, p, len, PATH, KITH_ARG_TEXT);
+		write_parameter(w, p, len, PATH, KITH_ARG_TEXT, NULL);
 	}
 	if (strchr(route->path, '*') != NULL)
-		write_parameter(w, "key", strlen("key"), PATH, KITH_ARG_TEXT);
+		write_parameter(w, "key", strlen("key"), PATH, KITH_ARG_TEXT, NULL);
 	if (route->is_change) {
 		kith_write_map(w);
 		kith_write_key_text(w, "name", "Idempotency-Key");
 		kith_write_key_text(w, "in", "header");
 		kith_write_key(w, "schema");
-		write_schema(w, KITH_ARG_TEXT);
+		write_schema(w, KITH_ARG_TEXT, NULL);
 		kith_write_end(w);
 	}
 	for (p = route->parameters; p != NULL && *p != '\0'; p += strspn(p, " ")) {
-		write_parameter(w, p, strcspn(p, " "), QUERY, KITH_ARG_TEXT);
+		write_parameter(w, p, strcspn(p, " "), QUERY, KITH_ARG_TEXT, NULL);
 		p += strcspn(p, " ");
 	}
 	if (call != NULL && !may_have_body(route))
 		for (const struct kith_arg *arg = call->args; arg != NULL && arg->name != NULL; arg++)
 			if (!is_in_path(route->path, arg->name))
-				write_parameter(w, arg->name, strlen(arg->name),
-						arg->is_required ? QUERY_REQUIRED : QUERY, arg->type);
+				write_argument(w, call, arg->name,
+					       arg->is_required ? QUERY_REQUIRED : QUERY, arg->type);
 	if (call != NULL && call->watch != KITH_WATCH_NONE && call->watch != KITH_WATCH_CHANGES) {
-		write_parameter(w, "index", strlen("index"), QUERY, KITH_ARG_UINT);
-		write_parameter(w, "wait_ms", strlen("wait_ms"), QUERY, KITH_ARG_UINT);
+		write_argument(w, call, "index", QUERY, KITH_ARG_UINT);
+		write_argument(w, call, "wait_ms", QUERY, KITH_ARG_UINT);
 	}
 	kith_write_end(w);
 }
@@ -97,7 +105,7 @@ static void write_properties(struct kith_writer *w, const struct kith_http_route
 			continue;
 		if (!only_names) {
 			kith_write_key(w, arg->name);
-			write_schema(w, arg->type);
+			write_schema(w, arg->type, kith_argument_meaning(call->name, arg->name));
 		} else if (arg->is_required) {
 			kith_write_text(w, arg->name);
 		}
@@ -161,7 +169,7 @@ static void write_response(struct kith_writer *w, const struct kith_http_route *
 		if (is_ok)
 			kith_schema_write_result(w, call->name);
 		else
-			kith_schema_write(w, "Refusal");
+			kith_schema_write(w, "Refusal", NULL);
 		kith_write_end(w);
 		kith_write_end(w);
 	}

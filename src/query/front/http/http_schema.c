@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http_schema.h"
 
+#include "query/front/http/http_meanings.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -164,18 +166,20 @@ static const char *next_field(const char *field)
 }
 
 /* Writes into an open map. OpenAPI forbids an empty list of required fields. */
-static void write_fields(struct kith_writer *w, const char *fields)
+static void write_fields(struct kith_writer *w, const struct object *table, const char *owner)
 {
+	const char *fields = fields_of(table, owner);
 	unsigned required = 0;
 
 	kith_write_key_text(w, "type", "object");
 	kith_write_key_map(w, "properties");
 	for (const char *p = fields; *p != '\0'; p = next_field(p)) {
+		const size_t len = strcspn(p, "?: ");
 		char type[32] = "text";
 
 		(void)sscanf(p, "%*[^: ]:%31s", type);
-		kith_write_keyn(w, p, strcspn(p, "?: "));
-		kith_schema_write(w, type);
+		kith_write_keyn(w, p, len);
+		kith_schema_write(w, type, kith_field_meaning(owner, p, len));
 	}
 	kith_write_end(w);
 	for (const char *p = fields; *p != '\0'; p = next_field(p)) {
@@ -191,19 +195,26 @@ static void write_fields(struct kith_writer *w, const char *fields)
 		kith_write_end(w);
 }
 
-void kith_schema_write(struct kith_writer *w, const char *type)
+void kith_schema_describe(struct kith_writer *w, const char *description)
+{
+	if (description != NULL)
+		kith_write_key_text(w, "description", description);
+}
+
+void kith_schema_write(struct kith_writer *w, const char *type, const char *description)
 {
 	const bool is_nullable = *type == '*';
 	char ref[64];
 
 	type += is_nullable;
 	kith_write_map(w);
+	kith_schema_describe(w, description);
 	if (is_nullable)
 		kith_write_key_bool(w, "nullable", true);
 	if (*type == '[' || *type == '{') {
 		kith_write_key_text(w, "type", *type == '[' ? "array" : "object");
 		kith_write_key(w, *type == '[' ? "items" : "additionalProperties");
-		kith_schema_write(w, type + 2);
+		kith_schema_write(w, type + 2, NULL);
 	} else if (strcmp(type, "text") == 0) {
 		kith_write_key_text(w, "type", "string");
 	} else if (strcmp(type, "time") == 0) {
@@ -215,7 +226,7 @@ void kith_schema_write(struct kith_writer *w, const char *type)
 	} else if (strcmp(type, "bool") == 0) {
 		kith_write_key_text(w, "type", "boolean");
 	} else if (is_nullable) { /* in OpenAPI 3.0, a reference cannot be nullable */
-		write_fields(w, fields_of(objects, type));
+		write_fields(w, objects, type);
 	} else {
 		(void)snprintf(ref, sizeof(ref), "#/components/schemas/%s", type);
 		kith_write_key_text(w, "$ref", ref);
@@ -227,9 +238,9 @@ void kith_schema_write_result(struct kith_writer *w, const char *call)
 {
 	kith_write_map(w);
 	kith_write_key_array(w, "allOf");
-	kith_schema_write(w, "Answer");
+	kith_schema_write(w, "Answer", NULL);
 	kith_write_map(w);
-	write_fields(w, fields_of(results, call));
+	write_fields(w, results, call);
 	for (int i = 0; i < 3; i++)
 		kith_write_end(w);
 }
@@ -239,7 +250,8 @@ void kith_schema_write_objects(struct kith_writer *w)
 	kith_write_map(w);
 	for (const struct object *o = objects; o->name != NULL; o++) {
 		kith_write_key_map(w, o->name);
-		write_fields(w, o->fields);
+		kith_schema_describe(w, kith_field_meaning(o->name, "", 0));
+		write_fields(w, objects, o->name);
 		kith_write_end(w);
 	}
 	kith_write_end(w);

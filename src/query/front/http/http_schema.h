@@ -11,8 +11,11 @@
 
 #include "query/codec/out.h"
 
-/* Each function writes one value. */
-void kith_schema_write(struct kith_writer *w, const char *type);
+/* Adds the description, unless it is NULL, to an open map. */
+void kith_schema_describe(struct kith_writer *w, const char *description);
+
+/* Each of these functions writes one value. */
+void kith_schema_write(struct kith_writer *w, const char *type, const char *description);
 /* The schema of a success of the call with this name. */
 void kith_schema_write_result(struct kith_writer *w, const char *call);
 /* The named objects, for components.schemas. */

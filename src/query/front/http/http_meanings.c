@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/front/http/http_meanings.h"
+
+#include "base/refusals.h"
+#include "query/codec/calls.h"
+#include "query/front/dns/dns_tell.h"
+
+#include <kith/kith.h>
+#include <string.h>
+
+/* The first matching row counts. Owners are separated by blanks, and "" matches every owner. */
+struct meaning {
+	const char *owners, *name, *text;
+};
+
+/* Values form a Markdown list. With an enum, generated clients would reject a later release's. */
+#define ITEM(word, text) "\n- `" word "`: " text
+#define WORD(upper, word, ...) "\n- `" word "`"
+#define MEANING(upper, word, text) ITEM(word, text)
+#define HINTED(upper, word, text, hint) ITEM(word, text)
+#define NAMED(upper, lower, text) ITEM(#lower, text)
+
+/* clang-format off */
+static const struct meaning fields[] = {
+	/* Any response */
+	{"", "v", "The version of the format, 1. Later releases may add fields, but remove none."},
+	{"Answer Refusal", "index",
+	 "The index of this host's last change; pass it to wait for the next change."},
+	{"Answer", "age_ms", "The time since another member last answered this host."},
+	{"", "isolated", "Over a third of the members have failed, so this host may be cut off."},
+	{"", "ready", "Whether this host knows the cluster well enough to answer lookups."},
+	{"", "unchanged", "The write found everything as it asked, and changed nothing."},
+	{"", "replayed", "This is the stored result of an earlier request with the same idempotency key."},
+	{"", "abridged", "The stored result lacks its details, because it had over 60,000 bytes."},
+	{"", "kept",
+	 "Whether the change is on disk. If false, it is in effect, but a restart would undo it. If "
+	 "null, the request waited for no write."},
+	{"", "backlog",
+	 "The number of this host's changes that wait for the rate limit, if this change waits."},
+	{"", "hint", "A command or setting that helps, for people; it may be empty."},
+	{"", "total", "The number of all matches, including any that this response omits."},
+	{"", "next", "The value of the parameter after for the next page; null on the last page."},
+	{"", "since", "The start of the present state."},
+	{"Error", "code", "The kind of error; see Errors in kith-api(7)."
+	 KITH_CALL_ERRORS(WORD)},
+	{"Error", "exit", "The exit status of the kith command for this error."},
+	{"Error", "temporary",
+	 "Why the same request may succeed later; see Errors in kith-api(7). Retry after an unknown "
+	 "cause too."
+	 KITH_TEMPORARY_CAUSES(WORD)},
+
+	/* Members */
+	{"Member MemberDetails MemberState Namesake LocalNode Ping Service", "state",
+	 "The member's state, as this host sees it."
+	 ITEM("alive", "it answers, or no host has reported otherwise")
+	 ITEM("restarting", "it announced a restart of its kithd")
+	 ITEM("suspect", "evidence counts against it, but it can still refute that")
+	 ITEM("failed", "this host has declared it failed")
+	 ITEM("left", "it left the cluster on purpose")},
+	{"Member MemberDetails Service", "self", "The member is the host that answers."},
+	{"", "absence", "Why a failed member is absent."
+	 ITEM("failed", "it announced nothing")
+	 ITEM("overdue", "its kithd stopped without a drain, and is not back")
+	 ITEM("offline", "an admitted host shut down, or its kithd stopped after a drain")
+	 ITEM("replaced", "a newer member holds its name")
+	 ITEM("departed", "a host of a ticket or a pool shut down")},
+	{"", "rtt_us", "The round-trip time; for an instance or between two members, an estimate."},
+	{"", "coordinate",
+	 "The member's position in the network (Vivaldi). The round trip between two members is the "
+	 "Euclidean distance of their at_us, plus both heights."},
+	{"", "at_us", "A point in four dimensions."},
+	{"", "height_us", "The delay of the member's own link, which every packet takes."},
+	{"", "seen_age_ms", "The time since the member's last packet arrived."},
+	{"", "quarantined_ms",
+	 "The rest of the member's quarantine, if it stays stable; null without a quarantine."},
+	{"", "epoch",
+	 "A counter of the member that rises at each start. With seq, it is the version of the member's "
+	 "record."},
+	{"", "seq", "The number of the member's record within its epoch."},
+	{"", "issuer", "The id of the authority or ticket that signed the certificate."},
+	{"", "rights", "The rights in the member's certificate."
+	 ITEM("event", "it may send events")
+	 ITEM("query", "it may send queries")
+	 ITEM("service", "it may register services")
+	 ITEM("external", "it may register addresses of other machines")
+	 ITEM("operator", "reserved, and permits nothing")},
+	{"", "service_patterns",
+	 "The service names that the certificate allows, as patterns with blanks between them."},
+	{"", "certificate", "The signed certificate, in hexadecimal."},
+	{"", "renewal_pending", "The member has not stored this certificate yet."},
+	{"", "evidence",
+	 "The pieces of evidence against the member: failed probe rounds, and reports of other members."},
+	{"", "need", "The pieces of evidence that this host needs to declare the member failed."},
+	{"", "back_s", "The length of the absence that a restarting member announced."},
+	{"", "namesakes", "The other members with the same name."},
+	{"", "holds_name", "The shared name means this member in DNS, in the APIs and in commands."},
+	{"", "error_percent", "The estimated error of rtt_us."},
+	{"Rtt", "", "The estimated round trip between the members in from and to."},
+	{"kith.leave", "confirmed",
+	 "False if this host lists other members, but none confirmed the leave."},
+
+	/* Diagnosis */
+	{"kith.why", "verdict", "The conclusion from the evidence about the member."
+	 KITH_CALL_VERDICTS(HINTED)
+	 ITEM("revoked", "it was expelled; the field revoked has the cause")},
+	{"kith.why", "why", "The last 32 entries of evidence, oldest first."},
+	{"Evidence", "kind", "What happened."
+	 KITH_WHY_KINDS(NAMED)},
+	{"Evidence", "by", "The other member, for the kinds suspicion and verdict."},
+	{"Evidence", "refusal", "The member's host refused the probe, rather than staying silent."},
+	{"Evidence", "path", "How the probe round failed."
+	 ITEM("direct", "no direct answer")
+	 ITEM("nack:N", "N relays got no answer")
+	 ITEM("tcp_timeout", "no answer over TCP")
+	 ITEM("tcp_refused", "the host is up, but kithd is not")
+	 ITEM("tcp_accepted", "the host accepted a connection, but kithd did not answer")},
+	{"Evidence Change", "from", "The member's former state, if the entry has one."},
+	{"Evidence Change", "to", "The member's new state, if the entry has one."},
+	{"RevocationCause", "cause", "Why the member was expelled."
+	 ITEM("member", "it was revoked itself")
+	 ITEM("ticket", "its ticket was revoked")
+	 ITEM("authority", "its authority was retired")
+	 ITEM("scope", "it is outside its authority's scope")},
+	{"RevocationCause", "authority",
+	 "The id of the revoker for the cause member, and otherwise of the issuer."},
+	{"Ping", "", "The results of four probes."
+	 ITEM("direct", "UDP to the member's addresses")
+	 ITEM("via", "UDP through a relay, both ways")
+	 ITEM("tcp", "an authenticated TCP connection")
+	 ITEM("back", "UDP through the relay, with a direct answer")},
+	{"PingPath", "result", "How the probe ended."
+	 KITH_CALL_PINGS(MEANING)},
+	{"PingPath", "by", "The relay."},
+
+	/* Services */
+	{"", "node", "The name of the member."},
+	{"Service", "quarantined", "The instance's host keeps failing and returning."},
+	{"Service", "origin", "How a local service was registered; null for another host's."
+	 ITEM("configured", "in kith.conf")
+	 ITEM("registered", "by a request, until it is deregistered")
+	 ITEM("session", "by a program, for as long as it stays connected")},
+	{"", "owner_uid", "The user who registered the service through an application socket."},
+	{"", "ports", "Further ports, by name."},
+	{"", "weight",
+	 "The instance's share of the load. With 0, it gets none while others are available."},
+	{"", "health", "The health that the instance's host reports."
+	 ITEM("passing", "it works")
+	 ITEM("warning", "it is impaired, but stays in the answers")
+	 ITEM("critical", "it does not work")},
+	{"Service", "note",
+	 "The reason for the health, such as the first line of a failing check's output."},
+	{"Service Change", "maintenance", "The instance is drained."},
+	{"Service Change", "usable", "Answers include the instance."},
+	{"Service", "grade", "How answers treat the instance."
+	 ITEM("preferred", "they include it")
+	 ITEM("doubtful", "they omit it, unless that removes over half of the instances")
+	 ITEM("out", "they omit it, unless it fails open or is stale")},
+	{"Service Change", "reason",
+	 "The first reason that applies to the instance, which decides its grade."
+	 ITEM("left", "its host left")
+	 ITEM("failed", "its host failed")
+	 ITEM("unconfirmed", "its host was reported failed, and this host has not reached it since")
+	 ITEM("drained", "it is in maintenance")
+	 ITEM("critical", "its host reports that it does not work")
+	 ITEM("silent", "the last probe of its host failed, or only other hosts reach it")
+	 ITEM("ejected", "its circuit breaker is open on this host")
+	 ITEM("quarantined", "its host keeps failing and returning")
+	 ITEM("warning", "its health is warning")
+	 ITEM("passing", "it works")},
+	{"", "steady", "If false, the instance is in the answer, but picks give it no keys."},
+	{"", "stale", "The instance is only the last knowledge of this host, which is cut off."},
+	{"", "steady_total", "The total as it would be if no host were silent; kith wait counts this."},
+	{"", "silent",
+	 "The instances that keep their keys in picks, although a failed probe has taken them out of the"
+	 " answer. A watch adds the quarantined ones. A list has this field only on its first page."},
+	{"kith.services", "quarantined",
+	 "On the first page, the instances that keep their keys in picks, although a quarantine has "
+	 "taken them out of the answer."},
+	{"", "withheld",
+	 "With all, maps the id of each local service that kithd cannot publish to the reason, whatever "
+	 "the filter."},
+	{"External", "", "The vote on a service that runs no kithd; see kith-failover(7)."},
+	{"External", "checkers", "The number of hosts that vote on the instance's health."},
+	{"External", "healthy", "The number of checkers that do not find the instance critical."},
+	{"Breaker", "", "The instance's circuit breaker on this host, unless it is closed."},
+	{"Breaker", "state", "The state of the circuit breaker."
+	 ITEM("open", "the instance is ejected")
+	 ITEM("held", "it is open, but the floor keeps the instance in the answers")
+	 ITEM("trial", "the instance is back, and the next failure ejects it again")},
+	{"Breaker", "reason", "Why the breaker opened, for people."},
+	{"Breaker", "left_ms",
+	 "The time until an open or held breaker's trial begins, or until a trial ends without a report."},
+	{"", "counts", "At most 1000 services, the worst first."},
+	{"InstanceCounts FailoverEntry", "usable", "The number of instances that answers include."},
+	{"InstanceCounts", "retired",
+	 "The number of instances whose host has left or departed, and, while any instance is usable, of"
+	 " those whose host is offline or replaced."},
+	{"", "picked", "The instances that the key maps to, first choice first."},
+	{"Failover", "entry", "The entry in use, or null if no entry has an instance."},
+	{"FailoverEntry", "entry", "A value of failover.try in kith.conf."},
+	{"FailoverEntry", "active", "This entry gives the list's answer."},
+	{"Registration Change", "change",
+	 "What happened to the instance: added, changed, removed or none."},
+	{"Registration", "warning",
+	 "The address cannot be published, or the registration dropped a port, an address or a check."},
+	{"", "ignored", "The names of the unsupported fields in Consul's definition."},
+	{"", "skipped", "The files' top-level keys that define neither a service nor a check."},
+	{"", "imported", "The outcome for each service; the host's own checks have an empty id."},
+	{"Maintenance", "id", "The service, or null for the whole host."},
+	{"Maintenance", "on", "The service or host is drained."},
+	{"Maintenance", "reason", "The reason for the drain, which all members see."},
+	{"Maintenance", "checked_elsewhere",
+	 "The ids of external services that other checkers keep in the answers."},
+	{"Maintenance", "stopping",
+	 "The ids that stay drained, because kith run is stopping their programs."},
+
+	/* Checks */
+	{"Check CheckResult", "kind", "What makes the check pass."
+	 ITEM("tcp", "the target accepts a connection")
+	 ITEM("http", "the URL returns 2xx")
+	 ITEM("grpc", "the target reports SERVING")
+	 ITEM("ttl", "the service reports in time")
+	 ITEM("exec", "the command exits with 0; only kith.conf can define it")},
+	{"", "target", "HOST:PORT for tcp, a URL for http, HOST:PORT[/SERVICE] for grpc, or the command."},
+	{"", "interval_ms",
+	 "The time between runs, or for ttl the deadline for the next report; 10000 by default."},
+	{"", "passes", "The consecutive results that make the health better; 1 by default."},
+	{"", "failures", "The consecutive results that make the health worse; 1 by default."},
+	{"", "warn_after", "The consecutive failures that turn passing into warning."},
+	{"", "initial", "The health before the first result: passing, warning or, by default, critical."},
+	{"", "insecure", "The check accepts any TLS certificate."},
+	{"", "headers", "Headers of the HTTP request, each as NAME: VALUE."},
+	{"", "no_redirects", "An HTTP redirect is a failure."},
+	{"", "tls_name", "The server name to send and verify with TLS."},
+	{"", "deregister_after_ms",
+	 "kithd removes the service once this check has been critical for so long."},
+	{"Check CheckResult", "notes", "Free text for people."},
+	{"CheckResult Checked", "service", "The id of the service; empty for a check of the whole host."},
+	{"", "passed", "The consecutive passes so far of a critical check that only lacks results."},
+	{"", "unconfirmed",
+	 "kithd runs the check, and it has not passed since kithd's start, the check's last change or "
+	 "its service's last undrain."},
+	{"kith.checks", "states", "The state of each local service, by id."
+	 ITEM("serving", "it is published, and neither drained nor critical")
+	 ITEM("drained", "it is in maintenance")
+	 ITEM("withheld", "kithd cannot publish it")
+	 ITEM("critical", "it does not work")
+	 ITEM("queued", "the rate limit delays its record")},
+
+	/* Status */
+	{"kith.status", "state", "The verdict of kith status."
+	 KITH_CALL_STATES(MEANING)},
+	{"MemberCounts", "", "The number of members in each state, including this host."},
+	{"ServiceCounts", "names", "The number of different service names."},
+	{"", "unusable", "The number of instances that answers omit."},
+	{"", "self_health",
+	 "This host's measure of its own trouble, such as missed deadlines, from 0 (best) to 8."},
+	{"LocalNode", "certificate_left_s", "The time until the certificate expires; negative afterwards."},
+	{"", "expiry", "The earliest expiry that the cluster depends on."},
+	{"Expiry", "kind", "What expires: a certificate, a ticket or a delegation."},
+	{"Expiry", "left_s", "The time until not_after; negative afterwards."},
+	{"Expiry", "overdue", "The number of live members whose renewal is overdue."},
+	{"", "joined", "This host has synchronised with the cluster."},
+	{"", "answered_age_ms", "The time since another member last answered."},
+	{"", "synced_age_ms", "The time since a synchronisation last completed."},
+	{"", "root", "A digest of all members and services, equal on hosts with the same view."},
+	{"", "ready_message", "Why this host is not ready; empty if it is."},
+	{"Seed JoinResult", "result", "How the last attempt to join through the seed ended."
+	 KITH_CALL_SEEDS(HINTED)},
+	{"Seed", "age_ms", "The time since the last attempt."},
+	{"JoinResult", "text", "The seed as the request gave it."},
+	{"", "contacted", "The number of seeds that answered."},
+	{"", "omitted_addrs", "The addresses that answers omit, because their family does not work."},
+	{"Problem FleetCause", "code", "The problem's code in kith-troubleshooting(7)."},
+	{"Problem FleetCause", "note", "The problem leaves the host healthy."},
+	{"kith.fleet", "state", "The verdict of kith status --all."
+	 ITEM("healthy", "no member needs attention")
+	 ITEM("degraded", "a member has a problem, has failed or is overdue")
+	 ITEM("incomplete", "a member did not answer")},
+	{"kith.fleet", "healthy", "The number of healthy members."},
+	{"", "own_healthy", "The number of members that are healthy apart from the causes."},
+	{"", "causes",
+	 "The problems that all hosts see, such as a failed member. One such fault degrades every host."},
+	{"", "groups", "Members with the same answer, version and issuer; the worst group is first."},
+	{"", "profiles_differ", "The members do not all have the same timing.profile."},
+	{"", "survey_age_ms",
+	 "The age of this result, which kithd may repeat to a client without full control."},
+	{"FleetGroup", "state", "The members' own verdict, as in /status, or why they gave none."
+	 KITH_CALL_STATES(MEANING)
+	 ITEM("silent", "no answer in time")
+	 ITEM("unsupported", "an embedded or old member")
+	 ITEM("restarting", "kithd announced a restart")
+	 ITEM("failed", "it failed without notice")
+	 ITEM("overdue", "kithd stopped without a drain, and is not back")
+	 ITEM("offline", "it shut down, or kithd stopped after a drain")},
+	{"", "build", "Tells two builds of one version apart."},
+	{"", "profile", "The value of timing.profile."},
+	{"FleetGroup", "problems", "The codes in kith-troubleshooting(7) that degrade these members."},
+	{"FleetGroup", "notes", "The codes of problems that leave these members healthy."},
+	{"", "pending_settings", "The changed settings that wait for a restart."},
+	{"FleetGroup", "certificate_left_s", "The time until the group's first certificate expires."},
+	{"", "own_state", "The state without the causes that all hosts see."},
+	{"", "own_problems", "The problems without the causes that all hosts see."},
+	{"", "own_notes", "The notes without the causes that all hosts see."},
+	{"", "stats", "The counters of kith-metrics(7), by group and name."},
+	{"Chaos", "", "The fault in effect, with the fields of the request."},
+	{"Chaos", "fault", "One of loss, delay, cut and off."},
+	{"Chaos", "percent", "The share of the gossip that loss drops."},
+	{"Chaos", "for_ms", "The time after which the fault ends."},
+
+	/* DNS */
+	{"Dns DnsRecord", "type", "The record type, such as A or SRV."},
+	{"Dns", "status", "The response code, such as NOERROR or NXDOMAIN."},
+	{"Dns", "more", "The records of the additional section."},
+	{"Dns", "peers", "The name is one of kith-peers(7), which include unusable instances."},
+	{"DnsInstance", "why", "Why the answer includes or omits the instance."
+	 KITH_DNS_WHYS(MEANING)},
+
+	/* Changes, watches and the history */
+	{"Change", "index", "The index of this change; pass it as from to continue after it."},
+	{"Change", "kind", "What changed: a member or a service. Skip a kind that you do not know."},
+	{"Change", "cause",
+	 "The event that changed the member, such as joined, failed or reaped (forgotten); libkith(3) "
+	 "lists the events."},
+	{"Change", "by", "The member that reported the change; null for this host or the member itself."},
+	{"Change", "breaker",
+	 "The new state of the instance's circuit breaker: closed, open, held or trial."},
+	{"", "lost", "kithd no longer stores some of the changes, so read the lists again."},
+	{"", "unlisted",
+	 "This host's own record, a quarantined member, or a local service that kithd cannot sign yet "
+	 "has changed. That has no entry, so read the lists again."},
+	{"", "snapshot", "Empty the copy before you apply this batch."},
+	{"", "removed", "The keys to delete from the copy, which may not have all of them."},
+	{"kith.watch_services kith.watch_members", "more", "The copy is incomplete until the next batch."},
+	{"", "rtts_us", "Maps the node_id of a host to the new rtt_us of its instances."},
+	{"", "begins",
+	 "The time of the oldest entry, if the history starts later than the requested period."},
+	{"", "churn_begins",
+	 "The time from which the history also has the entries of services, joins and leaves, if that is"
+	 " later than requested."},
+	{"HistoryEntry", "kind", "The subject of the entry."
+	 ITEM("member", "a member changed its state")
+	 ITEM("service", "an instance changed")
+	 ITEM("failover", "a failover list switched to another entry")
+	 ITEM("change", "a client of this host asked for a change")
+	 ITEM("daemon", "an event of kithd itself, such as a start")},
+	{"HistoryEntry", "event",
+	 "What happened, such as failed or removed, or the name of a client's call."},
+	{"HistoryEntry", "reason", "The cause or the details, for people."},
+	{"HistoryEntry", "outcome",
+	 "The result of a client's change: done, unchanged, refused or unknown."},
+	{"HistoryEntry", "interface", "The interface that the client used, such as rpc."},
+	{"HistoryEntry", "uid", "The user of a client on a unix socket."},
+	{"HistoryEntry", "address", "The address of a client over TCP."},
+	{"HistoryEntry", "sudo_user", "The client's SUDO_USER, which root can set freely."},
+
+	/* Authorities */
+	{"Authority", "kind", "The role of the key."
+	 ITEM("configured", "a root that this host trusts")
+	 ITEM("authority", "a delegate")
+	 ITEM("renewer", "it extends certificates")
+	 ITEM("pool", "it signs tickets and renews their hosts")
+	 ITEM("ticket", "hosts join with it")},
+	{"Authority", "key", "The public key."},
+	{"Authority", "by", "The id of the parent authority; null for a configured one."},
+	{"Authority", "vouches", "It may delegate to further keys."},
+	{"Authority", "revokes", "It may revoke hosts."},
+	{"Authority", "retired", "It was permanently invalidated."},
+	{"Authority", "heir", "The id of the delegate that succeeds a retired authority."},
+	{"Authority", "members", "The number of live members whose certificates it signed."},
+	{"Authority", "names", "The patterns of the host names that it may admit."},
+	{"Authority", "zone", "The zone to which it is limited, if any."},
+	{"Authority", "services", "The patterns of the service names that it may allow."},
+	{"Authority", "live_max", "The most live hosts that it admits; null without a limit."},
+	{"Authority", "until", "The end of the delegation."},
+	{"Authority", "vouching", "The signed delegation, in hexadecimal."},
+	{"", "revocations", "The revocations of the authority that the parameter by names."},
+	{"", "until_s", "The Unix time until which members store the revocation."},
+	{"", "cluster_keys",
+	 "The ids of the cluster keys that this host accepts, with its sending key first."},
+	{NULL, NULL, NULL},
+};
+
+static const struct meaning arguments[] = {
+	{"", "index",
+	 "The index of your last response. With wait_ms, kithd answers once the data may have changed."},
+	{"kith.join", "wait_ms", "How long to wait for the seeds: up to 60000, and 10000 by default."},
+	{"", "wait_ms", "How long to wait for a change, up to 600000."},
+	{"", "heartbeat_ms", "The longest pause between two batches: 100 to 600000, and 15000 by default."},
+	{"", "filter", "An expression of kith-filter(7)."},
+	{"", "all", "Include members that left, or unusable instances."},
+	{"", "after", "The field next of the previous page."},
+	{"", "limit", "The most rows in the response; 1000 by default."},
+	{"kith.services kith.counts kith.history kith.watch_services", "name",
+	 "A name, or a pattern such as web*."},
+	{"", "near", "List the nearest instances first, on a single page."},
+	{"", "checkers", "List only external services, once for each host that checks them."},
+	{"kith.rtt", "from", "The member at the other end; by default this host."},
+	{"kith.changes", "from", "List the changes after this index; by default the present one."},
+	{"", "kinds", "The changes to list: member, service or, by default, both."},
+	{"kith.dns", "type", "The record type. The default is ANY, which gives no SRV records."},
+	{"", "since_ms", "The age of the oldest entry to list."},
+	{"", "until_ms", "The age of the newest entry to list."},
+	{"kith.pick", "key",
+	 "Any text, such as a user's name. Hosts with the same view map it to the same instances."},
+	{"kith.pick", "count", "The number of instances to pick, from 1 (the default) to 16."},
+	{"kith.authorities", "by", "The id of an authority whose revocations to list."},
+	{"", "prefix", "List only the counters whose GROUP.NAME starts with this text."},
+	{"", "ports", "Further ports, by name."},
+	{"", "weight", "The instance's share of the load; 1 by default."},
+	{"", "warning_weight", "The weight while the health is warning; by default the same."},
+	{"", "external",
+	 "The service runs no kithd, so the hosts that register it vote on its health. It needs addrs "
+	 "and a check."},
+	{"", "fail_open", "Keep the instance in the answers while all instances are critical."},
+	{"", "deregister_after_ms",
+	 "Remove the service once it has been critical for so long, at least a minute."},
+	{"", "health", "One of passing, warning and critical."},
+	{"", "note", "The reason for the health."},
+	{"", "session", "Only for the control socket; HTTP refuses it."},
+	{"", "lasting", "Only for sessions on the control socket; omit it."},
+	{"", "inherited", "Only for sessions on the control socket; omit it."},
+	{"", "files", "Maps the name of each of Consul's definition files to its text."},
+	{"", "instance", "An address with an optional port, a host, or an instance id."},
+	{"", "outcome", "The outcome of the call, ok or fail; reset closes the circuit breaker."},
+	{"kith.maintenance", "id", "The service; by default the whole host."},
+	{"kith.maintenance", "on", "True drains, and false ends the drain."},
+	{"kith.maintenance", "reason", "The reason for the drain, which all members see."},
+	{"", "everywhere", "Make all other hosts forget the member too."},
+	{"", "certificate", "A certificate that an authority has signed, in hexadecimal."},
+	{"", "revocation", "A revocation that an authority has signed, in hexadecimal."},
+	{"", "vouching", "A delegation that an authority has signed, in hexadecimal."},
+	{"", "set", "The tags to add or replace, after unset."},
+	{"", "unset", "The keys of the tags to remove."},
+	{"", "persist", "Store the change, so that it survives restarts and overrides the configuration."},
+	{"", "fault", "What to do to this host's gossip."
+	 ITEM("loss", "drop a share of it")
+	 ITEM("delay", "delay it by delay_ms")
+	 ITEM("cut", "drop all of it")
+	 ITEM("off", "end the fault")},
+	{"", "percent", "The share that loss drops; 20 by default."},
+	{"", "for_ms", "End the fault after this time: up to an hour, and a minute by default."},
+	{NULL, NULL, NULL},
+};
+/* clang-format on */
+
+static bool has_owner(const struct meaning *m, const char *owner)
+{
+	for (const char *p = m->owners; *p != '\0'; p += strspn(p, " ")) {
+		const size_t len = strcspn(p, " ");
+
+		if (len == strlen(owner) && memcmp(p, owner, len) == 0)
+			return true;
+		p += len;
+	}
+	return m->owners[0] == '\0';
+}
+
+static const char *find(const struct meaning *m, const char *owner, const char *name, size_t len)
+{
+	for (; m->name != NULL; m++)
+		if (strncmp(m->name, name, len) == 0 && m->name[len] == '\0' && has_owner(m, owner))
+			return m->text;
+	return NULL;
+}
+
+const char *kith_field_meaning(const char *owner, const char *name, size_t len)
+{
+	return find(fields, owner, name, len);
+}
+
+const char *kith_argument_meaning(const char *call, const char *name)
+{
+	return find(arguments, call, name, strlen(name));
+}
