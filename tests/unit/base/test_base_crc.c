@@ -86,6 +86,21 @@ static void a_long_text_is_refused_before_it_is_decoded(void **state)
 	assert_int_equal(kith_key_read(text, key), KITH_EKEY);
 }
 
+static void the_tables_agree_with_the_polynomial(void **state)
+{
+	uint8_t bytes[1024];
+	uint32_t crc = UINT32_MAX;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(bytes); i++) {
+		bytes[i] = (uint8_t)(i * i >> 3);
+		crc ^= bytes[i];
+		for (int bit = 0; bit < 8; bit++)
+			crc = crc >> 1 ^ (crc & 1 ? 0xedb88320u : 0);
+		assert_int_equal(kith_crc32(bytes, i + 1), ~crc);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -93,6 +108,7 @@ int main(void)
 		cmocka_unit_test(a_key_has_one_text),
 		cmocka_unit_test(every_typing_error_is_noticed),
 		cmocka_unit_test(a_long_text_is_refused_before_it_is_decoded),
+		cmocka_unit_test(the_tables_agree_with_the_polynomial),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
