@@ -25,13 +25,18 @@
 int kith_own_init_identity(struct kith_node *n, const struct kith_config *c)
 {
 	struct kith_own *own = n->own;
+	int error;
 
 	if (c->epoch >= KITH_EPOCH_MAX)
 		return KITH_EEPOCH;
 	own->secrets = kith_mem_new(&n->alloc, 1, sizeof(*own->secrets));
 	if (own->secrets == NULL)
 		return KITH_ENOMEM;
-	return kith_identity_init(&own->secrets->identity, c->identity_seed);
+	error = kith_identity_init(&own->secrets->identity, c->identity_seed);
+	if (error == 0)
+		kith_hash(own->secrets->snapshot_key, KITH_KEY_LEN, KITH_LABEL_KEPT_KEY,
+			  own->secrets->identity.sk, KITH_KEY_LEN, NULL, 0);
+	return error;
 }
 
 void kith_own_note_certificate(struct kith_node *n)

@@ -29,12 +29,9 @@ static void make_mac(const struct kith_node *n, const uint8_t *p, size_t len,
 		     uint8_t mac[KITH_KEPT_MAC])
 {
 	const struct kith_bytes parts[] = {{n->cid.b, sizeof(n->cid.b)}, {p, len}};
-	uint8_t key[32];
 
-	kith_hash(key, sizeof(key), KITH_LABEL_KEPT_KEY, n->own->secrets->identity.sk, KITH_KEY_LEN,
-		  NULL, 0);
-	kith_hash(mac, KITH_KEPT_MAC, KITH_LABEL_KEPT, key, sizeof(key), parts, 2);
-	kith_wipe(key, sizeof(key));
+	kith_hash(mac, KITH_KEPT_MAC, KITH_LABEL_KEPT, n->own->secrets->snapshot_key, KITH_KEY_LEN,
+		  parts, 2);
 }
 
 /* --- out ------------------------------------------------------------------------------------ */

@@ -18,7 +18,8 @@ struct kith_peer;
 struct kith_own_secrets {
 	struct kith_identity identity;
 	struct kith_session session;
-	struct kith_session former; /* core/local/rotate.h */
+	struct kith_session former;	    /* core/local/rotate.h */
+	uint8_t snapshot_key[KITH_KEY_LEN]; /* of the MACs in core/node/kept.h */
 };
 
 /* Another process with this identity; see core/local/rival.h. */

@@ -42,7 +42,7 @@ struct kith_trusted {
 struct kith_trust {
 	struct kith_trusted *table; /* owned; those who count come first */
 	uint32_t count, room, anchors;
-	bool has_member_counts; /* false from a change of the table until the next tick */
+	bool has_member_counts; /* false from a change of the table until kith_peers_count_issuers() */
 };
 
 /* The configured authorities. False: no memory. */

@@ -52,6 +52,7 @@ static void what_was_known_is_known_again(void **state)
 
 	dies_and_starts(&f, 1000 * KITH_SECOND);
 	assert_int_equal(give_all(&f), 4);
+	assert_true(f.n->trust->has_member_counts); /* or each read of an authority walks all members */
 	fix_check(&f);
 	assert_int_equal(f.n->peers->count, 3);
 	assert_int_equal(f.n->peers->leaf_sum, leaves_before);
@@ -292,9 +293,9 @@ static void another_cluster_is_another_key(void **state)
 	f.n->cid.b[0] ^= 1;
 	assert_int_equal(give(&f, 0), KITH_EAUTH);
 	f.n->cid.b[0] ^= 1;
-	f.n->own->secrets->identity.sk[0] ^= 1;
+	f.n->own->secrets->snapshot_key[0] ^= 1;
 	assert_int_equal(give(&f, 0), KITH_EAUTH);
-	f.n->own->secrets->identity.sk[0] ^= 1;
+	f.n->own->secrets->snapshot_key[0] ^= 1;
 	assert_int_equal(give(&f, 0), 0);
 	fix_end(&f);
 }
