@@ -435,10 +435,17 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 
 /* --- announced absence ----------------------------------------------------------------------- */
 
+/* Thousands of absences can end together, and the host answers nobody while it handles their events. */
+enum { OUTPUTS_AT_ONCE = 128 };
+
 void kith_suspect_on_back(struct kith_node *n, void *owner)
 {
 	struct kith_peer *p = owner;
 
-	if (p->status == KITH_STATUS_RESTARTING)
+	if (p->status != KITH_STATUS_RESTARTING)
+		return;
+	if (n->out.tail - n->out.head >= OUTPUTS_AT_ONCE * sizeof(struct kith_out))
+		kith_timer_set(n, &p->ledger->back, n->now + KITH_MS);
+	else
 		kith_peer_set_status(n, p, KITH_STATUS_FAILED, NULL);
 }

@@ -490,6 +490,32 @@ static void an_announced_absence_ends(void **state)
 	}
 }
 
+static void many_absences_end_over_several_ticks(void **state)
+{
+	enum { ABSENT = 200, BACK_S = 5 };
+	struct kith_view view;
+	struct person p;
+	struct fix f;
+
+	(void)state;
+	fix_setup(&f);
+	for (uint32_t i = 1; i <= ABSENT; i++) {
+		person_joins(&f, &p, i);
+		p.seq++;
+		p.body.state = KITH_MEMBER_RESTARTING;
+		p.body.back_s = BACK_S;
+		person_known(&f, &p);
+		fix_forget(&f);
+	}
+	fix_run(&f, BACK_S * KITH_SECOND);
+	kith_node_view(f.n, &view);
+	assert_in_range(view.failed, 100, 128);
+	fix_run(&f, KITH_MS);
+	kith_node_view(f.n, &view);
+	assert_int_equal(view.failed, ABSENT);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -514,6 +540,7 @@ int main(void)
 		cmocka_unit_test(an_observer_looks_for_itself_once_a_second),
 		cmocka_unit_test(who_is_no_observer_does_not),
 		cmocka_unit_test(an_announced_absence_ends),
+		cmocka_unit_test(many_absences_end_over_several_ticks),
 	};
 
 	return cmocka_run_group_tests_name("core/suspect", tests, NULL, NULL);
