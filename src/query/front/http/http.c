@@ -16,6 +16,7 @@
 #include "query/request/access.h"
 #include "query/request/wait.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static const char no_memory[] = "kithd is out of memory";
@@ -309,10 +310,23 @@ static void run(struct kith_http_call *c, struct kith_rpc_time t)
 	}
 }
 
+static void refuse_target(struct kith_http_call *c, const char *target, int error)
+{
+	char text[128] = "the path or query string is malformed";
+
+	if (error == KITH_ETOOBIG)
+		snprintf(text, sizeof(text),
+			 "the URL has too many parts: use at most %d query arguments and %d path segments",
+			 KITH_HTTP_ARGS_MAX, KITH_HTTP_SEGMENTS_MAX);
+	if (strncmp(target, "/kith/", 6) == 0)
+		kith_http_native_refuse(c, 400, "usage", text, "");
+	else
+		kith_http_say(c, 400, text);
+}
+
 struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t,
 				     const struct kith_http_asked *asked, void *user)
 {
-	static const char malformed[] = "the path or query string is malformed";
 	const struct kith_alloc *alloc = s->host.directory->alloc;
 	struct kith_http_call *c = kith_mem_new(alloc, 1, sizeof(*c));
 	int rc;
@@ -343,10 +357,8 @@ struct kith_http_call *kith_http_ask(struct kith_http *s, struct kith_rpc_time t
 	c->request.body = asked->body;
 	if (rc == KITH_ENOMEM)
 		kith_http_say(c, 503, no_memory);
-	else if (rc != 0 && strncmp(asked->target, "/kith/", 6) == 0)
-		kith_http_native_refuse(c, 400, "usage", malformed, "");
 	else if (rc != 0)
-		kith_http_say(c, 400, malformed);
+		refuse_target(c, asked->target, rc);
 	else if (admit(c, asked)) {
 		if (has_turn(s))
 			run(c, t);

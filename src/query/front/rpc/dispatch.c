@@ -181,7 +181,7 @@ static void replay(struct kith_request *r, struct kith_bytes reply)
 
 /* --- requests --- */
 
-void kith_rpc_expect(struct kith_rpc_conn *c, bool is_body)
+static struct kith_tree_limits limits_of(const struct kith_rpc_conn *c, bool is_body)
 {
 	struct kith_tree_limits limits = {.len = KITH_RPC_HEADER_MAX,
 					  .tokens = KITH_RPC_HEADER_TOKENS,
@@ -193,8 +193,27 @@ void kith_rpc_expect(struct kith_rpc_conn *c, bool is_body)
 		limits.len = is_operator ? KITH_RPC_BODY_MAX : KITH_RPC_UNKNOWN_MAX;
 		limits.tokens = KITH_RPC_BODY_TOKENS;
 	}
+	return limits;
+}
+
+void kith_rpc_expect(struct kith_rpc_conn *c, bool is_body)
+{
+	const struct kith_tree_limits limits = limits_of(c, is_body);
+
 	c->is_in_body = is_body;
 	kith_tree_start(c->tree, &limits);
+}
+
+/* Only a body gets this answer, since a header that cannot be read has no Seq. */
+static void refuse_size(struct kith_rpc_conn *c)
+{
+	const struct kith_tree_limits limits = limits_of(c, true);
+	char error[160];
+
+	snprintf(error, sizeof(error),
+		 "the request is too large: send at most %u bytes, %u values and %u levels",
+		 (unsigned)limits.len, (unsigned)limits.tokens, (unsigned)limits.depth);
+	refuse_bare(&c->conn.request, error, false);
 }
 
 /* A retry may wait longer than the first attempt. */
@@ -305,6 +324,8 @@ static bool take_value(struct kith_rpc_conn *c)
 	if (rc == 0)
 		return false;
 	if (rc < 0) {
+		if (rc == KITH_ETOOBIG && is_body)
+			refuse_size(c);
 		malformed(c);
 		return false;
 	}

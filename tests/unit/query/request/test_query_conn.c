@@ -295,6 +295,8 @@ static void sizes_are_bounded(void **state)
 	c = rpc_connect(&w, KITH_RPC_TCP);
 	rpc_ask(&w, c, "join", 1, NULL);
 	kith_rpc_input(c, w.t, (const uint8_t *)"\x81\xDB\x00\x01\x00\x00", 6);
+	rpc_expect(&w, c, "{'Error':'the request is too large: send at most 65536 bytes, 16384 values "
+			  "and 16 levels','Seq':1}");
 	assert_true(kith_rpc_is_closed(c));
 	/* With it one of 1 MiB. */
 	c = rpc_connect(&w, KITH_RPC_UNIX);

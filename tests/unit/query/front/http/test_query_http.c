@@ -67,6 +67,7 @@ static void a_target_that_is_none_is_refused(void **state)
 	memset(text + 5, '&', 65);
 	text[5] = '?';
 	http_is(&w, text, 400);
+	http_holds(&w, "use at most 64 query arguments");
 	text[5 + 64] = '\0';
 	http_is(&w, text, 200);
 }
