@@ -262,6 +262,8 @@ int kith_daemon_start(struct kith_daemon *d, const struct kith_args *args, struc
 	return code;
 }
 
+enum { FREED_INSTANCES_MAX = 1 << 14 };
+
 /* Whatever a start that failed has left is freed here, too. */
 void kith_daemon_end(struct kith_daemon *d)
 {
@@ -288,7 +290,10 @@ void kith_daemon_end(struct kith_daemon *d)
 	kith_offers_free(&d->offering.offers);
 	kith_own_addrs_clear(&d->own_addrs);
 	kith_switches_fini(&d->switches);
-	kith_directory_fini(&d->directory);
+	/* The exit frees a large directory much faster, and the next kithd waits for it. A small one is
+	 * freed here, so that the tests can look for leaks. */
+	if (d->directory.offer_count <= FREED_INSTANCES_MAX)
+		kith_directory_fini(&d->directory);
 	kith_node_free(&d->host.node);
 	kith_control_close(&d->sockets);
 	kith_httpd_close(&d->http_sockets);
