@@ -30,6 +30,18 @@
 /* Microseconds per member and offer between two scans by kith_directory_follow(). */
 #define KITH_DIRECTORY_FOLLOWED ((kith_us)10)
 
+/* The health of an instance that passes, or else why it does not; see kith_offer_state(). */
+enum kith_offer_state {
+	KITH_OFFER_UNCOUNTED,
+	KITH_OFFER_PASSING,
+	KITH_OFFER_WARNING,
+	KITH_OFFER_CRITICAL,
+	KITH_OFFER_DRAINED,
+	KITH_OFFER_ABSENT,
+	KITH_OFFER_DOUBTFUL,
+	KITH_OFFER_STATE_COUNT
+};
+
 /* One instance of a service. */
 struct kith_offer {
 	struct kith_service service;
@@ -38,6 +50,7 @@ struct kith_offer {
 	struct kith_decision route;
 	uint8_t reviewed;                 /* its state at the last review (review.h) */
 	uint8_t counted_grade; /* of routing.c */
+	uint8_t counted_state; /* its place in kith_directory.states */
 	uint8_t memory;        /* enum kith_memory, of its owner */
 };
 
@@ -87,6 +100,7 @@ struct kith_directory {
 	struct kith_routing routing;
 	struct kith_sieves sieves;
 	struct kith_link to_review; /* members whose instances changed (review.h) */
+	struct kith_link to_revisit; /* members that need a review although none of those changed */
 	/* Learns of each changed or removed member (`service` is NULL) and instance in the middle of an
 	 * update, so it must not read other entries. It may be NULL. */
 	void (*on_touch)(void *ctx, const struct kith_mid *member, const struct kith_service *service);
@@ -96,6 +110,7 @@ struct kith_directory {
 	uint64_t scans;  /* full scans so far */
 	const struct kith_member *self;
 	uint32_t offer_count, name_count, member_count, zone_count;
+	uint32_t states[KITH_OFFER_STATE_COUNT]; /* the instances in each, without duplicates */
 	uint64_t changes, service_changes; /* the node's, when the snapshot was made */
 	kith_us followed_until;
 	bool is_made;
@@ -140,6 +155,8 @@ const struct kith_member *kith_directory_by_name(const struct kith_directory *d,
 const char *kith_directory_zone(const struct kith_directory *d, uint32_t rank);
 /* Stores all offers of the range, in their order. This is faster than reading them one by one. */
 void kith_range_load(const struct kith_offer_range *range, const struct kith_offer **out);
+/* Moves the range, which starts as zeros, to the next service name. Returns false after the last. */
+bool kith_directory_next_name(const struct kith_directory *d, struct kith_offer_range *range);
 
 /* Returns an instance by its owner and the 8 bytes of its key, or NULL. */
 const struct kith_offer *kith_directory_find(const struct kith_directory *d, const struct kith_mid *owner,

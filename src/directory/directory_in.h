@@ -56,6 +56,7 @@ struct kith_listed_member {
 	struct kith_ranked *paths;  /* owned, by port; of families_table.c */
 	const uint8_t *hosts; /* of families_table.c; NULL unless it is remote and dual-stack */
 	uint8_t first_addr;   /* the index of kith_directory_addr() */
+	bool has_changed;     /* in_review is in the list to_review, and not in to_revisit */
 	struct kith_link in_review;
 	struct kith_tenure tenure;
 	struct kith_alone_member alone;
@@ -66,9 +67,10 @@ struct kith_listed_member {
 };
 
 struct kith_listed_offer {
-	struct kith_ranked in_directory, in_owner;
+	struct kith_ranked in_directory;
+	struct kith_name_group *name; /* a search finds it in the cache line of the links */
+	struct kith_ranked in_owner;
 	struct kith_offer offer;
-	struct kith_name_group *name;
 	uint64_t scan;		    /* the last full scan that found it */
 	struct kith_alias *aliases; /* owned; of aliases.c */
 	kith_us named_until;	    /* of targets.c; 0: not decided yet */
@@ -129,8 +131,8 @@ struct kith_listed_member *kith_listed_member_find(const struct kith_directory *
 KITH_MUST_USE int kith_listed_member_put(struct kith_directory *d, const struct kith_member *m);
 void kith_listed_member_drop(struct kith_directory *d, const struct kith_mid *mid);
 void kith_listed_members_sweep(struct kith_directory *d);
-/* Queues a member of the directory for review.h. */
-void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid *mid);
+/* Queues an unchanged member of the directory for review.h. */
+void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_member *m);
 
 bool kith_members_share_addresses(const struct kith_member *x, const struct kith_member *y);
 /* Returns the rank of the first member of this name. */

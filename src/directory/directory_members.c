@@ -213,7 +213,7 @@ static void follow_addresses(struct kith_directory *d, struct kith_listed_member
 	if (!e->member.self || d->families.count == 0)
 		return;
 	for (uint32_t i = 0; i < kith_ranked_count(d->sets.by_id); i++)
-		kith_listed_member_enqueue(d, &kith_directory_by_id(d, i)->mid);
+		kith_listed_member_enqueue(d, kith_directory_by_id(d, i));
 }
 
 static struct kith_listed_member *add(struct kith_directory *d, const struct kith_member *m)
@@ -335,12 +335,12 @@ void kith_listed_members_sweep(struct kith_directory *d)
 	}
 }
 
-void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_mid *mid)
+void kith_listed_member_enqueue(struct kith_directory *d, const struct kith_member *m)
 {
-	struct kith_listed_member *e = kith_listed_member_find(d, mid);
+	struct kith_listed_member *e = (struct kith_listed_member *)(uintptr_t)m; /* d owns it */
 
 	if (!kith_list_has(&e->in_review))
-		kith_list_append(&d->to_review, &e->in_review);
+		kith_list_append(&d->to_revisit, &e->in_review);
 }
 
 void kith_directory_restore_place(struct kith_directory *d, const struct kith_mid *mid,

@@ -181,7 +181,7 @@ bool kith_directory_has_successor(const struct kith_directory *d, const struct k
 	const struct kith_member *m;
 	uint32_t rank;
 
-	if (old == NULL || old->member.status != KITH_STATUS_FAILED)
+	if (old == NULL || old->member.status != KITH_STATUS_FAILED || old->name->users == 1)
 		return false;
 	rank = kith_listed_name_rank(d, old->member.name);
 	m = kith_directory_by_name(d, rank);

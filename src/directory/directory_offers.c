@@ -22,25 +22,36 @@ static struct kith_listed_offer *owned(struct kith_ranked *item)
 	return KITH_CONTAINER(item, struct kith_listed_offer, in_owner);
 }
 
+static int order_in_name(const struct kith_service *x, const struct kith_service *y)
+{
+	int order = strcmp(x->node, y->node);
+
+	if (order == 0)
+		order = memcmp(&x->owner, &y->owner, sizeof(x->owner));
+	return order != 0 ? order : kith_bytes_compare(x->id, y->id);
+}
+
 int kith_directory_order(const struct kith_service *x, const struct kith_service *y)
 {
 	int order = kith_fold_compare(x->name, y->name);
 
 	if (order == 0)
 		order = kith_bytes_compare(x->name, y->name);
-	if (order == 0)
-		order = strcmp(x->node, y->node);
-	if (order == 0)
-		order = memcmp(&x->owner, &y->owner, sizeof(x->owner));
-	return order != 0 ? order : kith_bytes_compare(x->id, y->id);
+	return order != 0 ? order : order_in_name(x, y);
 }
 
 /* The key breaks ties, so that the order is total whatever ids a peer signs. */
-static int order_in_directory(const void *service, struct kith_ranked *item)
+static int order_in_directory(const void *key, struct kith_ranked *item)
 {
-	const struct kith_service *x = service, *y = &listed(item)->offer.service;
-	const int order = kith_directory_order(x, y);
+	const struct kith_listed_offer *e = key, *other = listed(item);
+	const struct kith_service *x = &e->offer.service, *y = &other->offer.service;
+	const struct kith_name_group *g = other->name;
+	int order;
 
+	if (e->name != g)
+		return kith_fold_compare(x->name,
+					 (struct kith_bytes){(const uint8_t *)g->name, g->len});
+	order = g->is_mixed ? kith_directory_order(x, y) : order_in_name(x, y);
 	return order != 0 ? order : memcmp(x->key, y->key, sizeof(x->key));
 }
 
@@ -98,8 +109,15 @@ static void forget(struct kith_directory *d, struct kith_listed_offer *e)
 	kith_aliases_forget(d, e);
 	kith_memos_drop(d, e->name);
 	if (e->in_directory.marks != 0)
-		kith_ranked_mark(set, kith_ranked_below(set, order_in_directory, &e->offer.service),
-				 UINT16_MAX, false);
+		kith_ranked_mark(set, kith_ranked_below(set, order_in_directory, e), UINT16_MAX,
+				 false);
+}
+
+static void count_state(struct kith_directory *d, struct kith_offer *o, enum kith_offer_state state)
+{
+	d->states[o->counted_state] -= o->counted_state != KITH_OFFER_UNCOUNTED;
+	o->counted_state = o->route.is_duplicate ? KITH_OFFER_UNCOUNTED : state;
+	d->states[o->counted_state] += o->counted_state != KITH_OFFER_UNCOUNTED;
 }
 
 static void touch(struct kith_directory *d, struct kith_listed_member *owner,
@@ -109,7 +127,12 @@ static void touch(struct kith_directory *d, struct kith_listed_member *owner,
 	d->last.services = kith_directory_pending(d);
 	e->offer.index = e->name->offer_index = owner->name->offer_index = d->last.services;
 	kith_routing_note(d, e->name, &e->offer);
-	kith_listed_member_enqueue(d, &owner->member.mid);
+	count_state(d, &e->offer, kith_offer_state(&e->offer));
+	if (!owner->has_changed) {
+		owner->has_changed = true;
+		kith_list_remove(&owner->in_review);
+		kith_list_append(&d->to_review, &owner->in_review);
+	}
 	if (d->on_touch != NULL)
 		d->on_touch(d->on_touch_ctx, &owner->member.mid, &e->offer.service);
 }
@@ -156,9 +179,10 @@ static void discard(struct kith_directory *d, struct kith_listed_member *owner,
 		    struct kith_listed_offer *e)
 {
 	forget(d, e);
-	kith_ranked_remove(&d->sets.offers, order_in_directory, &e->offer.service);
+	kith_ranked_remove(&d->sets.offers, order_in_directory, e);
 	kith_ranked_remove(&owner->offers, order_in_owner, e->offer.service.key);
 	kith_routing_drop(e->name, &e->offer);
+	count_state(d, &e->offer, KITH_OFFER_UNCOUNTED);
 	kith_name_group_leave(d, &d->sets.service_names, e->name);
 	kith_mem_free(d->alloc, e);
 }
@@ -193,6 +217,7 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 
 		fill(d, owner, old, s);
 		old->offer.service.addrs = addrs;
+		count_state(d, &old->offer, kith_offer_state(&old->offer));
 		return 0;
 	}
 	e = allocate(d, s);
@@ -212,7 +237,7 @@ int kith_listed_offer_put(struct kith_directory *d, struct kith_listed_member *o
 		kith_families_on_offer(d, owner, e);
 	e->offer.service.addrs = kith_families_addrs(d, owner, e);
 	e->name->is_mixed |= memcmp(e->name->name, s->name.p, s->name.len) != 0;
-	kith_ranked_add(&d->sets.offers, order_in_directory, &e->offer.service, &e->in_directory);
+	kith_ranked_add(&d->sets.offers, order_in_directory, e, &e->in_directory);
 	kith_ranked_add(&owner->offers, order_in_owner, s->key, &e->in_owner);
 	touch(d, owner, e);
 	return 0;
@@ -251,9 +276,9 @@ void kith_listed_offers_follow(struct kith_directory *d, struct kith_listed_memb
 		const uint64_t index = e->offer.index;
 
 		if (strcmp(s->node, owner->member.name) != 0) {
-			kith_ranked_remove(&d->sets.offers, order_in_directory, s);
+			kith_ranked_remove(&d->sets.offers, order_in_directory, e);
 			s->node = owner->member.name;
-			kith_ranked_add(&d->sets.offers, order_in_directory, s, &e->in_directory);
+			kith_ranked_add(&d->sets.offers, order_in_directory, e, &e->in_directory);
 			d->last.names = d->last.services_removed = kith_directory_pending(d);
 		}
 		s->node = owner->member.name;
@@ -293,6 +318,7 @@ void kith_listed_offer_route(struct kith_directory *d, uint32_t rank, struct kit
 	if (old.is_duplicate != route.is_duplicate)
 		d->last.names = kith_directory_pending(d); /* checkers may differ in their tags */
 	e->offer.route = route;
+	count_state(d, &e->offer, kith_offer_state(&e->offer));
 	if (old.checkers != route.checkers || old.healthy != route.healthy ||
 	    old.breaker != route.breaker || old.is_duplicate != route.is_duplicate ||
 	    old.is_held != route.is_held || old.is_classic != route.is_classic)
@@ -341,6 +367,22 @@ const struct kith_offer *kith_directory_offer(const struct kith_directory *d, ui
 	return &listed(kith_ranked_at(d->sets.offers, rank))->offer;
 }
 
+static struct kith_offer_range range_of(const struct kith_directory *d, struct kith_name_group *g,
+					uint32_t rank)
+{
+	return (struct kith_offer_range){d, rank, g->users, g->offer_index, g, g->is_routed};
+}
+
+bool kith_directory_next_name(const struct kith_directory *d, struct kith_offer_range *range)
+{
+	const uint32_t rank = range->rank + range->count;
+
+	if (rank >= d->offer_count)
+		return false;
+	*range = range_of(d, kith_listed_offer_by_rank(d, rank)->name, rank);
+	return true;
+}
+
 struct kith_offer_range kith_directory_offers(const struct kith_directory *d,
 					      struct kith_bytes name)
 {
@@ -348,10 +390,7 @@ struct kith_offer_range kith_directory_offers(const struct kith_directory *d,
 
 	if (g == NULL)
 		return (struct kith_offer_range){.directory = d, .index = d->last.services_removed};
-	return (struct kith_offer_range){
-		d,	  kith_ranked_below(d->sets.offers, match_name, &name),
-		g->users, g->offer_index,
-		g,	  g->is_routed};
+	return range_of(d, g, kith_ranked_below(d->sets.offers, match_name, &name));
 }
 
 const struct kith_offer *kith_range_offer(const struct kith_offer_range *range, uint32_t i)

@@ -94,6 +94,27 @@ bool kith_offer_is_usable(const struct kith_offer *o)
 	return !o->route.is_duplicate && kith_offer_passes(o);
 }
 
+enum kith_offer_state kith_offer_state(const struct kith_offer *o)
+{
+	static const enum kith_offer_state by_health[] = {
+		[KITH_SERVICE_PASSING] = KITH_OFFER_PASSING,
+		[KITH_SERVICE_WARNING] = KITH_OFFER_WARNING,
+		[KITH_SERVICE_CRITICAL] = KITH_OFFER_CRITICAL};
+	static const enum kith_offer_state by_reason[KITH_REASON_COUNT] = {
+		[KITH_REASON_LEFT] = KITH_OFFER_ABSENT,
+		[KITH_REASON_FAILED] = KITH_OFFER_ABSENT,
+		[KITH_REASON_UNCONFIRMED] = KITH_OFFER_ABSENT,
+		[KITH_REASON_QUARANTINED] = KITH_OFFER_ABSENT,
+		[KITH_REASON_DRAINED] = KITH_OFFER_DRAINED,
+		[KITH_REASON_CRITICAL] = KITH_OFFER_CRITICAL,
+		[KITH_REASON_SILENT] = KITH_OFFER_DOUBTFUL,
+		[KITH_REASON_EJECTED] = KITH_OFFER_DOUBTFUL,
+	};
+
+	return kith_offer_passes(o) ? by_health[o->service.health]
+				    : by_reason[kith_offer_reason(o)];
+}
+
 bool kith_offer_is_remembered(const struct kith_offer *o)
 {
 	return o->memory != KITH_MEMORY_NONE && kith_offer_reason(o) <= KITH_REASON_UNCONFIRMED &&
@@ -114,6 +135,24 @@ enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o)
 bool kith_fails_open(const struct kith_service *s)
 {
 	return kith_meta_has_mark(s->meta, KITH_META_FAIL_OPEN);
+}
+
+/* --- one name --- */
+
+struct kith_counts kith_range_counts(const struct kith_offer_range *range)
+{
+	const struct kith_name_group *g = range->group;
+	struct kith_counts c = {0};
+
+	if (g != NULL && !g->is_decided)
+		return (struct kith_counts){range->count, g->graded[KITH_GRADE_PREFERRED]};
+	for (uint32_t i = 0; i < range->count; i++) {
+		const struct kith_offer *o = kith_range_offer(range, i);
+
+		c.instances += !o->route.is_duplicate;
+		c.usable += kith_offer_is_usable(o);
+	}
+	return c;
 }
 
 /* --- one query --- */

@@ -44,6 +44,7 @@ bool kith_offer_has_doubt(const struct kith_offer *o);
 bool kith_offer_passes(const struct kith_offer *o);
 /* Returns whether the answer holds this very record. */
 bool kith_offer_is_usable(const struct kith_offer *o);
+enum kith_offer_state kith_offer_state(const struct kith_offer *o);
 /* Returns whether it is out for a failure that may be only this host's loss of contact (alone.h).
  */
 bool kith_offer_is_remembered(const struct kith_offer *o);
@@ -53,6 +54,13 @@ bool kith_offer_is_stale(const struct kith_offer *o);
 enum kith_breaker_state kith_offer_breaker(const struct kith_offer *o);
 /* Returns whether the instance is in answers while all are critical. */
 bool kith_fails_open(const struct kith_service *s);
+
+struct kith_counts {
+	uint32_t instances, usable;
+};
+
+/* Counts the instances of a name, without duplicates. Only a name with decisions needs a walk. */
+struct kith_counts kith_range_counts(const struct kith_offer_range *range);
 
 enum kith_purpose {
 	KITH_FOR_ANSWER,

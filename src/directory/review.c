@@ -97,7 +97,20 @@ static void age(struct kith_directory *d)
 		g->lookup_ages -= g->lookup_ages > 0;
 	}
 	for (uint32_t i = 0; i < d->member_count; i++)
-		kith_listed_member_enqueue(d, &kith_directory_by_id(d, i)->mid);
+		kith_listed_member_enqueue(d, kith_directory_by_id(d, i));
+}
+
+static void review_first(struct kith_directory *d, const struct kith_review *r,
+			 struct kith_link *queue)
+{
+	struct kith_listed_member *m =
+		KITH_CONTAINER(queue->next, struct kith_listed_member, in_review);
+
+	kith_list_remove(&m->in_review);
+	m->has_changed = false;
+	kith_families_review(d, m);
+	kith_listed_member_readdress(d, m);
+	review_member(d, r, m);
 }
 
 void kith_review(struct kith_directory *d, const struct kith_review *r)
@@ -108,20 +121,15 @@ void kith_review(struct kith_directory *d, const struct kith_review *r)
 		d->aged_at = r->now;
 		age(d);
 	}
-	while (kith_review_is_due(d)) {
-		struct kith_listed_member *m =
-			KITH_CONTAINER(d->to_review.next, struct kith_listed_member, in_review);
-
-		kith_list_remove(&m->in_review);
-		kith_families_review(d, m);
-		kith_listed_member_readdress(d, m);
-		review_member(d, r, m);
-	}
+	for (int i = 0; i < KITH_REVIEW_REVISITS && !kith_list_is_empty(&d->to_revisit); i++)
+		review_first(d, r, &d->to_revisit);
+	while (!kith_list_is_empty(&d->to_review))
+		review_first(d, r, &d->to_review);
 }
 
 bool kith_review_is_due(const struct kith_directory *d)
 {
-	return !kith_list_is_empty(&d->to_review);
+	return !kith_list_is_empty(&d->to_review) || !kith_list_is_empty(&d->to_revisit);
 }
 
 void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *range)
@@ -129,7 +137,7 @@ void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *
 	if (range->group == NULL)
 		return;
 	for (uint32_t i = 0; range->group->asked_ages == 0 && i < range->count; i++)
-		kith_listed_member_enqueue(d, &kith_range_offer(range, i)->service.owner);
+		kith_listed_member_enqueue(d, kith_range_offer(range, i)->member);
 	range->group->asked_ages = ASKED_AGES;
 }
 

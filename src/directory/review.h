@@ -11,6 +11,8 @@
 
 #include "directory/directory.h"
 
+enum { KITH_REVIEW_REVISITS = 256 }; /* unchanged members in one call */
+
 /* `follows_status`: the cause is a failure, leave or return that has a member event. */
 typedef void kith_review_f(void *ctx, const struct kith_offer *o, bool follows_status);
 
@@ -22,7 +24,8 @@ struct kith_review {
 	void *ctx;
 };
 
-/* Reviews the members that changed since the last call. Update the directory first. */
+/* Reviews all members that changed since the last call, so that no later change hides one. Those
+ * that were only asked for may take several calls. Update the directory first. */
 void kith_review(struct kith_directory *d, const struct kith_review *r);
 /* Returns whether kith_review() has work. */
 bool kith_review_is_due(const struct kith_directory *d);

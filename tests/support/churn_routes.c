@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "directory/review.h"
 #include "query/front/consul/consul_shape.h"
 
 #include <stdio.h>
@@ -161,6 +162,8 @@ uint64_t churn_cost(struct churn_world *w, const struct churn_route *route, uint
 	churn_turn(w, 5 * KITH_SECOND);
 	(void)read_answer(w, route, &stream);
 	churn_turn(w, gap_us); /* the first query makes this host rely on the owners */
+	while (kith_review_is_due(&w->directory))
+		churn_turn(w, 0);
 	for (uint32_t i = 0; i < changes; i++) {
 		const uint32_t is_few = i % 4 < 2;
 		uint64_t before;

@@ -77,11 +77,11 @@ static void write_services(struct kith_request *r)
 		kith_write_key_null(w, "services");
 		return;
 	}
-	for (uint32_t i = 0; i < d->offer_count; i++) {
-		const struct kith_offer *o = kith_directory_offer(d, i);
+	for (struct kith_offer_range range = {0}; kith_directory_next_name(d, &range);) {
+		const struct kith_counts c = kith_range_counts(&range);
 
-		instances += !o->route.is_duplicate;
-		usable += kith_offer_is_usable(o);
+		instances += c.instances;
+		usable += c.usable;
 	}
 	kith_write_key_map(w, "services");
 	kith_write_key_u64(w, "names", d->name_count);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* The call kith.counts: how many instances of each service are usable. */
+#include "base/cur.h"
 #include "base/glob.h"
+#include "base/mem.h"
 #include "directory/grade.h"
 #include "query/calls/services.h"
 #include "query/state/absence.h"
@@ -8,26 +10,32 @@
 /* The order of the reply, so that its limit cuts off the healthy services first. */
 enum share { NONE_USABLE, SOME_USABLE, ALL_USABLE, SHARES };
 
-struct counts {
-	uint32_t instances, usable;
+/* The absences found for one reply, by a hash of the member's id: each takes a diagnosis. */
+struct absences {
+	const struct kith_app *app;
+	struct absence_slot {
+		const struct kith_member *member;
+		enum kith_absence absence;
+	} * slots; /* owned; more than there are members */
+	uint32_t room;
 };
 
-static struct counts count(const struct kith_offer_range *range)
+static enum kith_absence absence_of(const struct absences *a, const struct kith_member *m)
 {
-	struct counts c = {0};
+	uint32_t i = kith_get_u32(m->mid.b) % a->room;
 
-	for (uint32_t i = 0; i < range->count; i++) {
-		const struct kith_offer *o = kith_range_offer(range, i);
-
-		c.instances += !o->route.is_duplicate;
-		c.usable += kith_offer_is_usable(o);
-	}
-	return c;
+	if (m->status != KITH_STATUS_FAILED)
+		return KITH_ABSENCE_NONE;
+	while (a->slots[i].member != NULL && a->slots[i].member != m)
+		i = (i + 1) % a->room;
+	if (a->slots[i].member == NULL)
+		a->slots[i] = (struct absence_slot){m, kith_absence_of(a->app, m)};
+	return a->slots[i].absence;
 }
 
 /* A host that is offline or replaced is missed only by a service without any usable instance. */
-static uint32_t count_retired(const struct kith_app *s, const struct kith_offer_range *range,
-			      struct counts c)
+static uint32_t count_retired(const struct absences *a, const struct kith_offer_range *range,
+			      struct kith_counts c)
 {
 	uint32_t retired = 0;
 
@@ -37,34 +45,33 @@ static uint32_t count_retired(const struct kith_app *s, const struct kith_offer_
 
 		if (o->route.is_duplicate || kith_offer_is_usable(o))
 			continue;
-		absence = c.usable > 0 ? kith_absence_of(s, o->member) : KITH_ABSENCE_NONE;
+		absence = c.usable > 0 ? absence_of(a, o->member) : KITH_ABSENCE_NONE;
 		retired += absence == KITH_ABSENCE_OFFLINE || absence == KITH_ABSENCE_REPLACED ||
-			   kith_absence_ends(s, o);
+			   kith_absence_ends(a->app, o);
 	}
 	return retired;
 }
 
-static enum share share_of(struct counts c)
+static enum share share_of(struct kith_counts c)
 {
 	if (c.usable == 0)
 		return NONE_USABLE;
 	return c.usable < c.instances ? SOME_USABLE : ALL_USABLE;
 }
 
-static void write_share(struct kith_request *r, enum share share, uint32_t *total)
+static void write_share(struct kith_request *r, const struct absences *a, enum share share,
+			uint32_t *total)
 {
 	const struct kith_directory *d = r->s->host.directory;
 	const struct kith_bytes glob = kith_arg_text(r, "name");
-	struct kith_offer_range range;
 
-	for (uint32_t rank = 0; rank < d->offer_count; rank += range.count) {
-		const struct kith_bytes name = kith_directory_offer(d, rank)->service.name;
-		struct counts c;
+	for (struct kith_offer_range range = {0}; kith_directory_next_name(d, &range);) {
+		const struct kith_bytes name = kith_range_offer(&range, 0)->service.name;
+		struct kith_counts c;
 
-		range = kith_directory_offers(d, name);
 		if (glob.len > 0 && !kith_glob_matches(glob, name))
 			continue;
-		c = count(&range);
+		c = kith_range_counts(&range);
 		if (share_of(c) != share || ++*total > KITH_PAGE_MAX)
 			continue;
 		kith_write_map(&r->w);
@@ -72,24 +79,31 @@ static void write_share(struct kith_request *r, enum share share, uint32_t *tota
 		kith_write_textn(&r->w, (const char *)name.p, name.len);
 		kith_write_key_u64(&r->w, "instances", c.instances);
 		kith_write_key_u64(&r->w, "usable", c.usable);
-		kith_write_key_u64(&r->w, "retired", count_retired(r->s, &range, c));
+		kith_write_key_u64(&r->w, "retired", count_retired(a, &range, c));
 		kith_write_end(&r->w);
 	}
 }
 
 void kith_services_counts(struct kith_request *r)
 {
+	struct kith_directory *d = r->s->host.directory;
+	struct absences a = {.app = r->s};
 	uint32_t total = 0;
 
-	if (kith_directory_update(r->s->host.directory) != 0) {
+	if (kith_directory_update(d) == 0) {
+		a.room = 2 * d->member_count + 1;
+		a.slots = kith_mem_new(d->alloc, a.room, sizeof(*a.slots));
+	}
+	if (a.slots == NULL) {
 		kith_reply_no_memory(r);
 		return;
 	}
 	kith_reply_ok(r);
 	kith_write_key_array(&r->w, "counts");
 	for (enum share share = 0; share < SHARES; share++)
-		write_share(r, share, &total);
+		write_share(r, &a, share, &total);
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "total", total);
 	kith_reply_end(r);
+	kith_mem_free(d->alloc, a.slots);
 }

@@ -24,11 +24,17 @@ bool kith_absence_is_announced(const struct kith_app *s, const struct kith_membe
 	       kith_diagnosis_is_stop(kith_diagnose(s, m));
 }
 
+static bool has_departed(const struct kith_app *s, const struct kith_member *m)
+{
+	return m->status == KITH_STATUS_FAILED && m->shutdown &&
+	       kith_signer_is_ticket(s->host.node, m->issuer);
+}
+
 enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m)
 {
 	if (m->status != KITH_STATUS_FAILED)
 		return KITH_ABSENCE_NONE;
-	if (m->shutdown && kith_signer_is_ticket(s->host.node, m->issuer))
+	if (has_departed(s, m))
 		return KITH_ABSENCE_DEPARTED;
 	if (kith_directory_has_successor(s->host.directory, &m->mid))
 		return KITH_ABSENCE_REPLACED;
@@ -55,8 +61,7 @@ bool kith_absence_is_old_news(const struct kith_app *s, const struct kith_event 
 
 bool kith_absence_ends(const struct kith_app *s, const struct kith_offer *o)
 {
-	return kith_offer_reason(o) == KITH_REASON_LEFT ||
-	       kith_absence_of(s, o->member) == KITH_ABSENCE_DEPARTED;
+	return kith_offer_reason(o) == KITH_REASON_LEFT || has_departed(s, o->member);
 }
 
 const char *kith_absence_word(enum kith_absence absence)

@@ -401,50 +401,24 @@ static void members_absent(struct scrape *m, const char *name)
 		       m->state.absent[a]);
 }
 
-enum service_state {
-#define X(upper, word) SERVICE_##upper,
-	SERVICE_STATES(X)
-#undef X
-	SERVICE_STATE_COUNT
-};
-
-static enum service_state state_of(const struct kith_offer *o)
-{
-	static const enum service_state by_health[] = {[KITH_SERVICE_PASSING] = SERVICE_PASSING,
-						       [KITH_SERVICE_WARNING] = SERVICE_WARNING,
-						       [KITH_SERVICE_CRITICAL] = SERVICE_CRITICAL};
-	static const enum service_state by_reason[KITH_REASON_COUNT] = {
-		[KITH_REASON_LEFT] = SERVICE_ABSENT,        [KITH_REASON_FAILED] = SERVICE_ABSENT,
-		[KITH_REASON_UNCONFIRMED] = SERVICE_ABSENT, [KITH_REASON_QUARANTINED] = SERVICE_ABSENT,
-		[KITH_REASON_DRAINED] = SERVICE_DRAINED,    [KITH_REASON_CRITICAL] = SERVICE_CRITICAL,
-		[KITH_REASON_SILENT] = SERVICE_DOUBTFUL,    [KITH_REASON_EJECTED] = SERVICE_DOUBTFUL,
-	};
-
-	return kith_offer_passes(o) ? by_health[o->service.health] : by_reason[kith_offer_reason(o)];
-}
-
 const char *kith_metrics_service_state(const struct kith_offer *o)
 {
 	static const char *const words[] = {
-#define X(upper, word) [SERVICE_##upper] = word,
+#define X(upper, word) [KITH_OFFER_##upper] = word,
 		SERVICE_STATES(X)
 #undef X
 	};
 
-	return words[state_of(o)];
+	return words[kith_offer_state(o)];
 }
 
 static void services(struct scrape *m, const char *name)
 {
 	struct kith_directory *d = m->s->host.directory;
-	uint64_t counts[SERVICE_STATE_COUNT] = {0};
 
 	if (kith_directory_update(d) != 0)
 		return;
-	for (uint32_t i = 0; i < d->offer_count; i++)
-		if (!kith_directory_offer(d, i)->route.is_duplicate)
-			counts[state_of(kith_directory_offer(d, i))]++;
-#define X(upper, word) of_state(m, name, word, counts[SERVICE_##upper]);
+#define X(upper, word) of_state(m, name, word, d->states[KITH_OFFER_##upper]);
 	SERVICE_STATES(X)
 #undef X
 }
@@ -466,7 +440,7 @@ static void service_up(struct scrape *m, const char *name)
 		own.service = s;
 		listed = kith_routing_listed(host->directory, &s);
 		sample(m, name, (const struct label[]){{"service", s.name}, {"id", s.id}}, 2,
-		       state_of(listed != NULL ? listed : &own) >= SERVICE_WARNING);
+		       kith_offer_state(listed != NULL ? listed : &own) <= KITH_OFFER_WARNING);
 	}
 }
 

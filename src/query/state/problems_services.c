@@ -70,6 +70,8 @@ static const struct kith_offer *unusable_instance(const struct kith_app *app,
 {
 	const struct kith_offer *found = NULL;
 
+	if (!range->is_routed && kith_range_counts(range).usable > 0)
+		return NULL;
 	for (uint32_t i = 0; i < range->count; i++) {
 		const struct kith_offer *o = kith_range_offer(range, i);
 
@@ -84,13 +86,11 @@ static const struct kith_offer *unusable_instance(const struct kith_app *app,
 static void unavailable_services(struct kith_condition *s, const struct kith_directory *d)
 {
 	const struct kith_offer *o, *first[SHOWN_MAX];
-	struct kith_offer_range range;
 	uint32_t count = 0;
 	char rest[REST_TEXT];
 	const char *hint;
 
-	for (uint32_t rank = 0; rank < d->offer_count; rank += range.count) {
-		range = kith_directory_offers(d, kith_directory_offer(d, rank)->service.name);
+	for (struct kith_offer_range range = {0}; kith_directory_next_name(d, &range);) {
 		o = unusable_instance(s->app, &range);
 		if (o != NULL && count++ < SHOWN_MAX)
 			first[count - 1] = o;
