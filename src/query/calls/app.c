@@ -8,6 +8,7 @@
 #include "query/state/changes.h"
 #include "query/state/decisions.h"
 #include "query/state/expiry.h"
+#include "query/state/feed.h"
 #include "query/state/members.h"
 #include "query/state/revoked.h"
 #include <stdio.h>
@@ -104,6 +105,7 @@ void kith_app_tick(struct kith_app *s, struct kith_rpc_time t)
 	kith_decisions_tick(s);
 	kith_changes_tick(s);
 	kith_expiry_tick(s);
+	kith_feeds_tick(s);
 	s->has_work = false;
 	if (s->host.offers != NULL)
 		kith_offers_tick(s->host.offers, t.now);
@@ -118,6 +120,7 @@ kith_us kith_app_deadline(const struct kith_app *s)
 	kith_us deadline = kith_us_min(kith_decisions_deadline(s), kith_waits_deadline(s));
 
 	deadline = kith_us_min(deadline, kith_fleet_deadline(s));
+	deadline = kith_us_min(deadline, kith_feeds_deadline(s));
 	if (s->has_work || must_save_retries(s))
 		return s->t.now;
 	if (s->host.offers != NULL)

@@ -21,6 +21,7 @@ enum {
 	KITH_FEED_USER_SHARE = 4,      /* an application's user may create a quarter of each */
 	KITH_FEED_ROWS_MAX = 1 << 18,  /* of all feeds; about 31 MB */
 	KITH_FEED_REMOVALS_KEPT = 256, /* a client that misses more gets a snapshot */
+	KITH_FEED_RESCAN_ROWS = 1024,  /* in one turn of the loop, by all feeds together */
 	KITH_FEED_SCAN_S = 10	       /* round trips change without notice */
 };
 
@@ -68,11 +69,13 @@ struct kith_feed {
 	uint64_t version, moves;
 	uint64_t forgotten; /* the version of the last removal that was dropped */
 	kith_us scan_at;
-	uint64_t judged_index; /* of the directory, at the last update */
-	bool lists_all;	       /* by the query, or by a filter on the state of members */
-	bool has_floor;	       /* a dirty row may affect the other rows of its service */
-	bool was_early;	       /* since the last scan, it judged rows while the directory lagged */
-	bool is_broken;	       /* it ran out of rows or memory, and stays empty */
+	uint32_t scan_rank;	/* in the directory, where the scan continues */
+	uint64_t judged_index;	/* of the directory, at the last update */
+	bool lists_all;		/* by the query, or by a filter on the state of members */
+	bool has_floor;		/* a dirty row may affect the other rows of its service */
+	bool is_filled;		/* its first scan is done */
+	uint8_t unsieved_scans; /* it judged rows while the directory lagged, so these skip none */
+	bool is_broken;		/* it ran out of rows or memory, and stays empty */
 };
 
 /* Joins or creates the feed of a query. Call kith_feeds_update() before reading it. KITH_EINVAL:
@@ -84,6 +87,9 @@ KITH_MUST_USE int kith_feed_join(struct kith_app *s, const struct kith_feed_quer
 void kith_feed_leave(struct kith_feed *f);
 /* Brings the directory and all feeds up to date. It is cheap if nothing has changed. */
 void kith_feeds_update(struct kith_app *s);
+/* Begins a turn of the loop, in which kith_feeds_update() continues the periodic scans. */
+void kith_feeds_tick(struct kith_app *s);
+kith_us kith_feeds_deadline(const struct kith_app *s);
 /* Returns the link of the first row above a version, or the head f->by_version. */
 struct kith_link *kith_feed_after(struct kith_feed *f, uint64_t version);
 

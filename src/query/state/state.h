@@ -119,6 +119,7 @@ struct kith_app {
 		struct kith_link all;
 		uint32_t row_count;
 		uint64_t changes; /* rises when a feed has news */
+		uint32_t rescanned; /* rows and names, in this turn of the loop */
 		kith_us update_at;
 	} feeds;
 

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/rng.h"
 #include "client/topic.h"
+#include "directory/grade.h"
 #include "query/state/feed.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
@@ -176,6 +177,30 @@ static void compare_services(const struct kith_topic *t)
 		assert_string_equal(picked[i]->node, kith_reply_text(&reply, item, "node", ""));
 }
 
+/* The directory's counters must agree with a walk of its instances. */
+static void compare_counters(const struct kith_directory *d)
+{
+	uint32_t states[KITH_OFFER_STATE_COUNT] = {0}, names = 0;
+
+	for (struct kith_offer_range range = {0}; kith_directory_next_name(d, &range); names++) {
+		struct kith_counts walked = {0};
+
+		for (uint32_t i = 0; i < range.count; i++) {
+			const struct kith_offer *o = kith_range_offer(&range, i);
+
+			assert_int_equal(kith_directory_offers(d, o->service.name).rank,
+					 range.rank);
+			walked.instances += !o->route.is_duplicate;
+			walked.usable += kith_offer_is_usable(o);
+			states[kith_offer_state(o)] += !o->route.is_duplicate;
+		}
+		assert_int_equal(kith_range_counts(&range).instances, walked.instances);
+		assert_int_equal(kith_range_counts(&range).usable, walked.usable);
+	}
+	assert_int_equal(names, d->name_count);
+	assert_memory_equal(states, d->states, sizeof(states));
+}
+
 static void change(struct kith_rng *rng, bool is_exotic)
 {
 	static const char *const names[] = {"web", "web", "Web", "db"};
@@ -244,6 +269,7 @@ static void copies_equal_the_plain_answers(void **state)
 		if (step % 100 > 80)
 			w.node->members[kith_rng_below(&rng, HOSTS)].status = KITH_STATUS_FAILED;
 		settle();
+		compare_counters(&w.directory);
 		if (kith_rng_below(&rng, 3) == 0)
 			continue;
 		follow();
@@ -348,6 +374,49 @@ static void one_user_leaves_room_for_others(void **state)
 	}
 }
 
+static void a_rescan_takes_turns_and_misses_no_row(void **state)
+{
+	enum { MANY = 200, ROWS_LEFT = 60 };
+	const struct kith_topic *services, *members;
+	unsigned turns = 0;
+
+	(void)state;
+	add_hosts(MANY);
+	for (uint32_t i = HOSTS; i < MANY; i++)
+		fake_node_offer(w.node, &w.node->members[i], i < MANY - 40 ? "web" : "db", 80);
+	for (uint32_t i = 0; i < MANY; i++) {
+		w.node->members[i].has_coordinate = true;
+		w.node->members[i].rtt = 0;
+	}
+	settle();
+	services = watch(KITH_TOPIC_SERVICES, "*", "");
+	members = watch(KITH_TOPIC_MEMBERS, "", "rtt>40ms");
+	assert_int_equal(members->copy->answer.count, 0);
+	for (uint32_t i = 1; i < MANY; i++) {
+		w.node->members[i].coordinate.height_us += 50000;
+		w.node->members[i].rtt = 50000;
+	}
+	w.t.now += KITH_FEED_SCAN_S * KITH_SECOND;
+	do {
+		w.node->service_count -= 3; /* of db, so the ranks of web fall */
+		w.node->view.changes++;
+		kith_directory_expire(&w.directory);
+		kith_app_tick(&w.app, w.t);
+		w.app.feeds.rescanned += KITH_FEED_RESCAN_ROWS - ROWS_LEFT; /* as by other feeds */
+		kith_feeds_update(&w.app);
+		turns++;
+	} while (kith_app_deadline(&w.app) <= w.t.now && turns < 10);
+	assert_in_range(turns, 6, 8);
+	settle();
+	follow();
+	assert_int_equal(members->copy->answer.count, MANY - 1);
+	assert_int_equal(services->copy->answer.count, w.node->service_count);
+	for (size_t i = 0, near = 0; i < services->copy->answer.count; i++) {
+		near += services->copy->answer.services[i].rtt_us < 50000;
+		assert_in_range(near, 0, 1); /* this host */
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -359,6 +428,7 @@ int main(void)
 		TEST(many_rows_come_in_pages_and_many_removals_as_a_snapshot),
 		TEST(a_query_beyond_a_limit_is_left_to_downloads),
 		TEST(one_user_leaves_room_for_others),
+		TEST(a_rescan_takes_turns_and_misses_no_row),
 	};
 
 	return cmocka_run_group_tests_name("query/feed", tests, NULL, NULL);
