@@ -169,7 +169,7 @@ void kith_native_why(struct kith_request *r)
 	kith_write_member(r, &m, true);
 	kith_write_key_text(&r->w, "verdict", d->word);
 	kith_write_key_text(&r->w, "message", d->text);
-	kith_write_key_text(&r->w, "hint", kith_diagnosis_hint(r->s->host.node, &m, d, hint));
+	kith_write_key_text(&r->w, "hint", kith_diagnosis_hint(r->s, &m, d, hint));
 	kith_write_key_namesakes(r, &m);
 	kith_write_key_array(&r->w, "why");
 	while (kith_node_why(r->s->host.node, &m.mid, &cursor, &why))

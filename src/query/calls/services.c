@@ -211,7 +211,7 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 	kith_node_self(s->host.node, &self);
 	kith_text_init(&t, out->hint, sizeof(out->hint));
 	kith_text_str(&t, "on the host with the authority file: kith renew ");
-	kith_text_member(&t, s->host.node, &self);
+	kith_text_member(&t, s, &self);
 	kith_text_str(&t, " --service '");
 	for (const char *p = d->name; *p != '\0'; p++)
 		kith_text_str(&t, *p == '\'' ? "'\\''" : (const char[]){*p, '\0'});

@@ -223,26 +223,22 @@ const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struc
 	return &all[verdict(s, m)];
 }
 
-static bool is_replaced(const struct kith_node *node, const struct kith_member *m)
+static bool is_replaced(const struct kith_app *s, const struct kith_member *m)
 {
-	struct kith_member other;
-	uint32_t cursor = 0;
-
-	while (m->status == KITH_STATUS_FAILED && kith_member_namesakes(node, m, &cursor, &other))
-		if (other.status == KITH_STATUS_ALIVE)
-			return true;
-	return false;
+	return m->status == KITH_STATUS_FAILED &&
+	       (kith_namesake_statuses(s, m) & 1U << KITH_STATUS_ALIVE) != 0;
 }
 
-const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_member *m,
+const char *kith_diagnosis_hint(const struct kith_app *s, const struct kith_member *m,
 				const struct kith_diagnosis *d, char out[KITH_HINT_TEXT])
 {
 	const char *hint = d->hint, *place;
 	struct kith_text t;
 
-	if (d == &all[KITH_CALL_VERDICT_SHUT_DOWN] && kith_signer_is_ticket(node, m->issuer))
+	if (d == &all[KITH_CALL_VERDICT_SHUT_DOWN] &&
+	    kith_signer_is_ticket(s->host.node, m->issuer))
 		hint = ""; /* a departure needs no cure */
-	else if (is_replaced(node, m))
+	else if (is_replaced(s, m))
 		hint = "a live member has the same name; if the host was reinstalled: "
 		       "kith forget NODE --everywhere";
 	kith_text_init(&t, out, KITH_HINT_TEXT);
@@ -255,7 +251,7 @@ const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_
 	/* A forgotten host keeps its certificate. The id stays right after a replacement takes the
 	 * name. */
 	place = strstr(hint, "kith forget NODE --everywhere");
-	if (place != NULL && !kith_signer_is_ticket(node, m->issuer)) {
+	if (place != NULL && !kith_signer_is_ticket(s->host.node, m->issuer)) {
 		kith_text_mem(&t, hint, (size_t)(place - hint));
 		kith_text_str(&t, "kith revoke ");
 		kith_text_hex(&t, m->mid.b, sizeof(m->mid.b));
@@ -265,7 +261,7 @@ const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_
 	place = strstr(hint, "NODE");
 	if (place != NULL) {
 		kith_text_mem(&t, hint, (size_t)(place - hint));
-		kith_text_member(&t, node, m);
+		kith_text_member(&t, s, m);
 		hint = place + strlen("NODE");
 	}
 	kith_text_str(&t, hint);

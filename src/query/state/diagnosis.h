@@ -17,7 +17,7 @@ const struct kith_diagnosis *kith_diagnose(const struct kith_app *s, const struc
 /* Returns the diagnosis of a member that was dropped for its expired certificate. */
 const struct kith_diagnosis *kith_diagnose_expired(void);
 /* Returns the hint of d in out, with the member in place of the word NODE. */
-const char *kith_diagnosis_hint(const struct kith_node *node, const struct kith_member *m,
+const char *kith_diagnosis_hint(const struct kith_app *s, const struct kith_member *m,
 				const struct kith_diagnosis *d, char out[KITH_HINT_TEXT]);
 /* Returns how often in a row the node has seen this symptom with m. */
 uint32_t kith_symptom_count(const struct kith_node *node, const struct kith_member *m,

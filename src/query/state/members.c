@@ -174,12 +174,28 @@ bool kith_member_namesakes(const struct kith_node *node, const struct kith_membe
 	return false;
 }
 
-void kith_text_member(struct kith_text *t, const struct kith_node *node, const struct kith_member *m)
+uint32_t kith_namesake_statuses(const struct kith_app *s, const struct kith_member *m)
 {
+	const struct kith_directory *d = s->host.directory;
+	const struct kith_member *listed;
 	struct kith_member other;
-	uint32_t cursor = 0;
+	uint32_t statuses = 0;
 
-	if (kith_member_is_id(kith_bytes_of(m->name)) || kith_member_namesakes(node, m, &cursor, &other))
+	if (!kith_directory_is_current(d)) {
+		for (uint32_t cursor = 0; kith_member_namesakes(s->host.node, m, &cursor, &other);)
+			statuses |= 1U << other.status;
+		return statuses;
+	}
+	for (uint32_t rank = kith_directory_name_rank(d, m->name);
+	     (listed = kith_directory_named(d, rank, m->name)) != NULL; rank++)
+		if (memcmp(&listed->mid, &m->mid, sizeof(m->mid)) != 0)
+			statuses |= 1U << listed->status;
+	return statuses;
+}
+
+void kith_text_member(struct kith_text *t, const struct kith_app *s, const struct kith_member *m)
+{
+	if (kith_member_is_id(kith_bytes_of(m->name)) || kith_namesake_statuses(s, m) != 0)
 		kith_text_hex(t, m->mid.b, sizeof(m->mid.b));
 	else
 		kith_text_str(t, m->name);

@@ -41,8 +41,10 @@ KITH_MUST_USE int kith_member_find_absent(const struct kith_node *node, struct k
 /* Walks the other members that have the name of `m`; start with *cursor = 0. */
 bool kith_member_namesakes(const struct kith_node *node, const struct kith_member *m, uint32_t *cursor,
 			   struct kith_member *other);
+/* Returns a bit for each status that such a member has. It is slow only while the directory lags. */
+uint32_t kith_namesake_statuses(const struct kith_app *s, const struct kith_member *m);
 /* Appends the operand for `m` in a suggested command: its name, or its id if the name is shared. */
-void kith_text_member(struct kith_text *t, const struct kith_node *node, const struct kith_member *m);
+void kith_text_member(struct kith_text *t, const struct kith_app *s, const struct kith_member *m);
 /* Returns whether `text` has the form of a full id. */
 bool kith_member_is_id(struct kith_bytes text);
 /* Returns whether `text` is this name. A full id is never a name, even if its member is unknown. */

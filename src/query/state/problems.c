@@ -44,16 +44,31 @@ static int note_days(const struct kith_condition *s, const struct kith_member *m
 	return long_days(s, m) > 0 ? KITH_LONG_WARN_DAYS : CERTIFICATE_NOTE_DAYS;
 }
 
+static bool may_end_soon(const struct kith_condition *s, const struct kith_member *m)
+{
+	return left_s(s, m) >= 0 && left_s(s, m) < KITH_LONG_WARN_DAYS * DAY_S &&
+	       m->status != KITH_STATUS_LEFT &&
+	       (!m->shutdown || kith_absence_of(s->app, m) != KITH_ABSENCE_DEPARTED);
+}
+
 static void count_member(struct kith_condition *s, const struct kith_member *m)
 {
 	const enum kith_absence absence = kith_absence_of(s->app, m);
+	struct kith_absentees *absentees = &s->absentees[absence];
 
 	s->absent[absence]++;
+	if (!m->quarantined && absentees->count++ < KITH_PROBLEMS_MEMBERS)
+		absentees->first[absentees->count - 1] = m->mid;
 	if (absence == KITH_ABSENCE_DEPARTED || kith_absence_is_announced(s->app, m)) {
 		s->announced++;
 		s->announced_restarts += !m->shutdown;
 	}
 	s->has_old_member |= m->proto_max < KITH_PROTOCOL_POOLS;
+	s->has_expired |= left_s(s, m) < 0;
+	if (!m->self && may_end_soon(s, m) && ends_within(s, m, note_days(s, m))) {
+		s->ending++;
+		s->has_long_ending |= long_days(s, m) > 0;
+	}
 	/* One lost probe makes a member indirect. Only several in a row make it silent too. */
 	if (m->status == KITH_STATUS_ALIVE && m->indirect && m->silent && s->relayed++ == 0)
 		s->first_relayed = m->mid;
@@ -94,7 +109,7 @@ static const char *operand(const struct kith_condition *s, const struct kith_mem
 	struct kith_text t;
 
 	kith_text_init(&t, out, KITH_NAME_MAX + 1);
-	kith_text_member(&t, s->app->host.node, m);
+	kith_text_member(&t, s->app, m);
 	return out;
 }
 
@@ -245,12 +260,6 @@ static void ending_certificate(struct kith_condition *s)
 			     "this host's certificate expires within %d day%s", days, days == 1 ? "" : "s");
 }
 
-static bool may_end_soon(const struct kith_condition *s, const struct kith_member *m)
-{
-	return left_s(s, m) >= 0 && left_s(s, m) < KITH_LONG_WARN_DAYS * DAY_S &&
-	       m->status != KITH_STATUS_LEFT && kith_absence_of(s->app, m) != KITH_ABSENCE_DEPARTED;
-}
-
 /* Returns NULL unless a long certificate is due. One command gives all its hosts the same lifetime, so
  * the hint names a single host while the lifetimes differ. */
 static const char *long_hint(const struct kith_condition *s, char *hint, size_t size)
@@ -281,17 +290,9 @@ static const char *long_hint(const struct kith_condition *s, char *hint, size_t 
 static void ending_certificates(struct kith_condition *s)
 {
 	char hint[KITH_NAME_MAX + 128];
-	int days = CERTIFICATE_NOTE_DAYS;
-	struct kith_member m;
-	uint32_t count = 0;
+	const int days = s->has_long_ending ? KITH_LONG_WARN_DAYS : CERTIFICATE_NOTE_DAYS;
+	const uint32_t count = s->ending;
 
-	for (uint32_t cursor = 0; kith_node_members(s->app->host.node, &cursor, &m);) {
-		if (m.self || !may_end_soon(s, &m) || !ends_within(s, &m, note_days(s, &m)))
-			continue;
-		count++;
-		if (long_days(s, &m) > 0)
-			days = KITH_LONG_WARN_DAYS;
-	}
 	if (count == 0)
 		return;
 	kith_problem(s, KITH_PROBLEM(CERTIFICATES_END, .hint = long_hint(s, hint, sizeof(hint))),
@@ -307,7 +308,7 @@ static void expired_certificates(struct kith_condition *s)
 	char name[KITH_NAME_MAX + 1], hint[KITH_NAME_MAX + 128], flag[KITH_DAYS_FLAG_TEXT];
 	struct kith_member m;
 
-	for (uint32_t cursor = 0, shown = 0; kith_node_members(node, &cursor, &m);) {
+	for (uint32_t cursor = 0, shown = 0; s->has_expired && kith_node_members(node, &cursor, &m);) {
 		if (m.self || m.status == KITH_STATUS_LEFT || m.status == KITH_STATUS_FAILED ||
 		    left_s(s, &m) >= 0)
 			continue;

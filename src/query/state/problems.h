@@ -13,6 +13,7 @@
 #define KITH_QUERY_PROBLEMS_H
 
 #include "base/text.h"
+#include "query/codec/limits.h"
 #include "query/state/absence.h"
 #include "query/state/expiry.h"
 #include "query/state/problem_ids.h"
@@ -43,6 +44,10 @@ struct kith_condition {
 	struct kith_feedback feedback;
 	uint32_t others; /* members but this one, not counting those that left */
 	uint32_t absent[KITH_ABSENCE_COUNT];
+	struct kith_absentees { /* the same without the quarantined ones */
+		uint32_t count;
+		struct kith_mid first[KITH_PROBLEMS_MEMBERS];
+	} absentees[KITH_ABSENCE_COUNT];
 	uint32_t announced, announced_restarts; /* failed members that announced any stop, or a restart */
 	bool has_old_member;                    /* it cannot accept pools */
 	uint32_t relayed;                       /* members that only relays reach, lastingly */
@@ -50,6 +55,9 @@ struct kith_condition {
 	uint32_t seeds;
 	bool is_seed_open; /* a seed that has not been tried */
 	struct kith_expiries expiries;
+	uint32_t ending;      /* other members whose certificate expires soon */
+	bool has_long_ending; /* one of those certificates is a long one */
+	bool has_expired;     /* the certificate of a listed member has expired */
 };
 
 /* Names a row and any other fields: KITH_PROBLEM(SEED_FAILED, .hint = cure). */

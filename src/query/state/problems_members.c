@@ -13,7 +13,7 @@ static const char *why_hint(const struct kith_condition *s, const struct kith_me
 
 	kith_text_init(&t, out, KITH_HINT_TEXT);
 	kith_text_str(&t, "kith why ");
-	kith_text_member(&t, s->app->host.node, m);
+	kith_text_member(&t, s->app, m);
 	return out;
 }
 
@@ -29,7 +29,7 @@ static void report_absence(struct kith_condition *s, const struct kith_member *m
 		kith_problem(s, p, "the member failed");
 		return;
 	}
-	p.hint = kith_diagnosis_hint(s->app->host.node, m, d, hint);
+	p.hint = kith_diagnosis_hint(s->app, m, d, hint);
 	kith_problem(s, p, "%s; it was declared failed", /* the age follows */
 		     id == KITH_PROBLEM_MEMBER_REPLACED ? "a newer member has taken its name"
 							: d->text);
@@ -39,17 +39,13 @@ static void report_absence(struct kith_condition *s, const struct kith_member *m
 static bool absent_members(struct kith_condition *s, enum kith_absence absence,
 			   enum kith_problem_id id)
 {
+	const struct kith_absentees *absentees = &s->absentees[absence];
 	struct kith_member m;
 
-	for (uint32_t cursor = 0, shown = 0;
-	     shown < s->absent[absence] && kith_node_members(s->app->host.node, &cursor, &m);) {
-		if (m.quarantined || kith_absence_of(s->app, &m) != absence)
-			continue;
-		if (++shown > KITH_PROBLEMS_MEMBERS)
-			return true;
-		report_absence(s, &m, id);
-	}
-	return false;
+	for (uint32_t i = 0; i < absentees->count && i < KITH_PROBLEMS_MEMBERS; i++)
+		if (kith_node_member(s->app->host.node, &absentees->first[i], &m) == 0)
+			report_absence(s, &m, id);
+	return absentees->count > KITH_PROBLEMS_MEMBERS;
 }
 
 /* Likewise. */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { ZONES_PER_WALK = 64 };
 enum {
 	HEALTH_WARN = 4,	       /* of 8, as in the alert KithUnhealthy */
 	RECENT_S = 15,		       /* probes of different members in this time add up */
@@ -258,36 +259,45 @@ static void copied_members(struct kith_condition *s)
 		     "several hosts run under the identity of %s", names_of(&a, names));
 }
 
-static bool hears_zone(const struct kith_condition *s, const char *zone)
-{
-	struct kith_member m;
-
-	for (uint32_t cursor = 0; kith_node_members(s->app->host.node, &cursor, &m);)
-		if (!m.self && strcmp(m.zone, zone) == 0 &&
-		    kith_us_elapsed(m.heard, s->app->t.now) <= HEARD_S * KITH_SECOND)
-			return true;
-	return false;
-}
-
 bool kith_tally_is_congested(const struct kith_tally *t)
 {
 	return t->kind == KITH_TALLY_BUDGET && t->value < CONGESTED_BYTES_PER_S;
 }
 
-/* A note, because kithd adapts its rate and goes on working. */
+/* A note, because kithd adapts its rate and goes on working. A silent zone has another problem. */
+static void report_congestion(struct kith_condition *s, const struct kith_tally *budgets,
+			      uint32_t count)
+{
+	bool is_heard[ZONES_PER_WALK] = {false};
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; count > 0 && kith_node_members(s->app->host.node, &cursor, &m);) {
+		if (m.self || kith_us_elapsed(m.heard, s->app->t.now) > HEARD_S * KITH_SECOND)
+			continue;
+		for (uint32_t i = 0; i < count; i++)
+			is_heard[i] = is_heard[i] || strcmp(m.zone, budgets[i].label) == 0;
+	}
+	for (uint32_t i = 0; i < count; i++)
+		if (is_heard[i])
+			kith_problem(s, KITH_PROBLEM(CONGESTION),
+				     "answers%s%s are late or lost, so kithd sends only %u kB/s: "
+				     "congestion, packet loss or overloaded hosts",
+				     *budgets[i].label != '\0' ? " from zone " : "",
+				     budgets[i].label, (unsigned)(budgets[i].value / 1000));
+}
+
 static void congestion(struct kith_condition *s)
 {
-	struct kith_tally budget;
+	struct kith_tally budgets[ZONES_PER_WALK];
+	uint32_t count = 0;
 
-	for (uint32_t cursor = 0; kith_node_tallies(s->app->host.node, &cursor, &budget);) {
-		if (!kith_tally_is_congested(&budget) || !hears_zone(s, budget.label))
-			continue;
-		kith_problem(s, KITH_PROBLEM(CONGESTION),
-			     "answers%s%s are late or lost, so kithd sends only %u kB/s: "
-			     "congestion, packet loss or overloaded hosts",
-			     *budget.label != '\0' ? " from zone " : "", budget.label,
-			     (unsigned)(budget.value / 1000));
+	for (uint32_t cursor = 0; kith_node_tallies(s->app->host.node, &cursor, &budgets[count]);) {
+		if (kith_tally_is_congested(&budgets[count]) && ++count == ZONES_PER_WALK) {
+			report_congestion(s, budgets, count);
+			count = 0;
+		}
 	}
+	report_congestion(s, budgets, count);
 }
 
 void kith_problems_of_network(struct kith_condition *s)

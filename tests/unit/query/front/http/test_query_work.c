@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* The work of an answer does not grow with the catalogue. Each walk over the directory goes through
  * kith_ranked_at(), so this program replaces that function with one that counts its calls. */
+#include "directory/review.h"
+#include "query/state/members.h"
 #include "support/churn_world.h"
 
 #include <inttypes.h>
@@ -96,11 +98,91 @@ static void churn_does_not_displace_a_failure(void **state)
 	churn_close(&w);
 }
 
+static void set_all(struct churn_world *w, enum kith_status status)
+{
+	for (uint32_t i = 0; i < w->people_count; i++) {
+		struct person *p = &w->people[i];
+
+		if (status == KITH_STATUS_ALIVE) {
+			p->seq++;
+			assert_non_null(person_known(&w->fix, p));
+		} else {
+			kith_peer_set_status(w->fix.n, person_peer(&w->fix, p), status, NULL);
+		}
+	}
+	churn_turn(w, KITH_SECOND);
+}
+
+static void count_entry(void *count, const struct kith_history_entry *e)
+{
+	*(uint32_t *)count += strcmp(e->kind, "service") == 0;
+}
+
+static void a_review_in_turns_loses_no_quick_change(void **state)
+{
+	enum { MEMBERS = 2 * KITH_REVIEW_REVISITS + 10 };
+	const struct kith_bytes web = kith_bytes_of("web");
+	static struct churn_world w;
+	static uint32_t entries;
+
+	(void)state;
+	churn_open(&w, MEMBERS);
+	for (uint32_t i = 0; i < MEMBERS; i++) {
+		churn_offer(&w, &w.people[i],
+			    (struct kith_service_body){.name = web, .id = web, .port = 80});
+		fix_forget(&w.fix);
+	}
+	churn_turn(&w, KITH_SECOND);
+	w.app.host.record = count_entry;
+	w.app.host.ctx = &entries;
+	kith_review_asked_all(&w.directory, web);
+	churn_turn(&w, 0);
+	assert_true(kith_review_is_due(&w.directory));
+	assert_int_equal(kith_app_deadline(&w.app), w.t.now);
+	set_all(&w, KITH_STATUS_FAILED);
+	assert_int_equal(entries, MEMBERS);
+	set_all(&w, KITH_STATUS_ALIVE);
+	assert_int_equal(entries, 2 * MEMBERS);
+	assert_false(kith_review_is_due(&w.directory));
+	churn_close(&w);
+}
+
+static void hints_find_namesakes_without_a_walk(void **state)
+{
+	static struct churn_world w;
+	struct kith_member m[3];
+	struct person twin;
+
+	(void)state;
+	churn_open(&w, SMALL);
+	churn_turn(&w, 0);
+	person_init(&w.fix, &twin, SMALL + 1);
+	snprintf(twin.c.name, sizeof(twin.c.name), "p1");
+	person_zone(&w.fix, &twin, ""); /* signs the certificate again */
+	kith_peer_set_status(w.fix.n, person_known(&w.fix, &twin), KITH_STATUS_FAILED, NULL);
+	for (int is_current = 0; is_current < 2; is_current++) {
+		for (int i = 0; i < 3; i++)
+			assert_int_equal(
+				kith_node_member(w.fix.n,
+						 i < 2 ? &w.people[i].id.mid : &twin.id.mid, &m[i]),
+				0);
+		visits = 0;
+		assert_int_equal(kith_namesake_statuses(&w.app, &m[0]), 1U << KITH_STATUS_FAILED);
+		assert_int_equal(kith_namesake_statuses(&w.app, &m[1]), 0);
+		assert_int_equal(kith_namesake_statuses(&w.app, &m[2]), 1U << KITH_STATUS_ALIVE);
+		assert_int_equal(visits < 10, is_current);
+		churn_turn(&w, KITH_SECOND);
+	}
+	churn_close(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(twice_the_catalogue_takes_the_same_work),
 		cmocka_unit_test(churn_does_not_displace_a_failure),
+		cmocka_unit_test(a_review_in_turns_loses_no_quick_change),
+		cmocka_unit_test(hints_find_namesakes_without_a_walk),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
