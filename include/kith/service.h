@@ -141,6 +141,20 @@ enum kith_ready_input {
  * else the cause as a static clause, such as "it is still starting". */
 KITH_API const char *kith_node_readiness(struct kith_node *n, unsigned inputs);
 
+/* Lets a node that is not ready read a large catalogue before it checks the signatures, which takes up to
+ * 48 MiB. Call it once, before the node joins. */
+KITH_API void kith_node_read_ahead(struct kith_node *n);
+enum kith_name_kind { KITH_NAME_SERVICE, KITH_NAME_MEMBER };
+enum kith_expedited {
+	KITH_EXPEDITED_NONE, /* the node has not read a ready member's whole view ahead */
+	KITH_EXPEDITED_SOME, /* call again after the next kith_node_tick() */
+	KITH_EXPEDITED_ALL
+};
+/* Checks first the instances or the members with this name, in any letter case. A member includes its
+ * deletions, so call it for the owner of each listed instance too. */
+KITH_API enum kith_expedited kith_node_expedite(struct kith_node *n, enum kith_name_kind kind,
+						struct kith_bytes name);
+
 /* For a host that is cut off and still uses its failed members. While this is on, reap_after does not apply
  * to them, in kith_node_restore() either, and one that returns restarted keeps its services as if it had
  * stayed up. A member is still forgotten when its record expires. */

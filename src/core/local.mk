@@ -185,6 +185,8 @@ libkith_core_la_SOURCES = \
 	%D%/services/parts.h \
 	%D%/services/severity.c \
 	%D%/services/severity.h \
+	%D%/sync/backlog.c \
+	%D%/sync/backlog.h \
 	%D%/sync/border.c \
 	%D%/sync/border.h \
 	%D%/sync/compare.c \

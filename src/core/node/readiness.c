@@ -2,6 +2,7 @@
 #include "core/node/readiness.h"
 
 #include "core/node/node.h"
+#include "core/sync/backlog.h"
 
 static const char starting[] = "it is still starting";
 static const char no_member[] = "it has not synchronised with any member yet";
@@ -246,6 +247,18 @@ void kith_node_set_ready(struct kith_node *n, enum kith_ready ready)
 	n->readiness->is_manual = true;
 	n->readiness->is_judged = false;
 	set_state(n, ready);
+}
+
+void kith_node_read_ahead(struct kith_node *n)
+{
+	n->syncs->may_read_ahead = true;
+}
+
+enum kith_expedited kith_node_expedite(struct kith_node *n, enum kith_name_kind kind,
+				       struct kith_bytes name)
+{
+	kith_out_settle(n);
+	return kith_backlog_expedite(n, kind, name);
 }
 
 bool kith_readiness_is_informed(const struct kith_node *n)

@@ -145,6 +145,8 @@ enum {
 	 * so many in a second, a hundredth of a core. */
 	KITH_SYNCED_RATE = 200,
 	KITH_SYNCED_BURST = 2 * KITH_SERVICES_MAX,
+	/* Unchecked records, of all streams together. 10,000 members with 100,000 instances take half. */
+	KITH_READ_AHEAD_BYTES = 48 << 20,
 	/* Others that a busy seed names. */
 	KITH_BUSY_NAMES = 8,
 	/* m1 nonces remembered against replay. */

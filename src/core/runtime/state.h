@@ -29,6 +29,7 @@
 	X(STALL_RELAYS, "stall_relays")                                                            \
 	X(HINTS, "hints")                                                                          \
 	X(SYNCS, "syncs")                                                                          \
+	X(READ_AHEAD, "read_ahead")                                                                \
 	X(TREE, "tree")                                                                            \
 	X(LAZY_GOSSIP, "lazy_gossip")                                                              \
 	X(LOST, "lost")                                                                            \

@@ -347,6 +347,7 @@ int cluster_start_with(struct cluster *c, uint32_t i, const struct kith_config *
 	give_back(c, i);
 	rotation_restore(n);
 	net_listen(&c->net, i);
+	kith_node_read_ahead(n->node);
 	cluster_offer_again(c, i);
 	if (c->opts.inventory_grace_us != 0)
 		kith_node_service_grace(n->node, cluster_clock(c, i), c->opts.inventory_grace_us);
