@@ -160,6 +160,8 @@ static int make_parts(struct kith_daemon *d, const struct kith_setup *setup, str
 	d->started_unix_ms = kith_clock_unix_ms();
 	kith_directory_init(&d->directory, d->host.node, &kith_alloc_libc, d->started_unix_ms);
 	d->directory.alone.period_us = kith_setup_period_us(d->conf);
+	d->directory.early_node = d->host.node;
+	kith_node_read_ahead(d->host.node);
 	d->host.directory = &d->directory;
 	d->host.cluster = d->id.cluster;
 	d->offering.offers = kith_offers_new(d->host.node, &kith_alloc_libc);

@@ -82,6 +82,7 @@ struct kith_directory {
 	bool (*wants)(const void *ctx, struct kith_bytes name);
 	const void *wants_ctx;
 	const struct kith_node *node;   /* borrowed */
+	struct kith_node *early_node;   /* the same, or NULL for no early answers (early.h) */
 	const struct kith_alloc *alloc; /* borrowed */
 	struct {                        /* owned; see directory_in.h */
 		struct kith_ranked *offers, *by_id, *by_name, *by_address;

@@ -21,6 +21,8 @@ libkith_directory_la_SOURCES = \
 	%D%/directory_members.c \
 	%D%/directory_names.c \
 	%D%/directory_offers.c \
+	%D%/early.c \
+	%D%/early.h \
 	%D%/external.c \
 	%D%/external.h \
 	%D%/failover.c \

@@ -93,6 +93,7 @@ static enum nss_status ask(const char *name, size_t addr_len, struct kith_nss_ad
 	int fd;
 
 	addrs->count = 0;
+	addrs->is_answered = false;
 	if (query_len == 0)
 		return NSS_STATUS_NOTFOUND;
 	fd = dial();
@@ -109,6 +110,7 @@ static enum nss_status ask(const char *name, size_t addr_len, struct kith_nss_ad
 	close(fd);
 	if (kith_nss_read(answer, len, addr_len, addrs))
 		return NSS_STATUS_SUCCESS;
+	addrs->is_answered = len > 0;
 	return kith_nss_is_denial(answer, len) ? NSS_STATUS_NOTFOUND : NSS_STATUS_TRYAGAIN;
 }
 
@@ -201,8 +203,11 @@ EXPORTED enum nss_status _nss_kith_gethostbyname4_r(const char *name, struct gai
 	if (!kith_nss_takes(name))
 		return not_ours(error, h_error);
 	status = ask(name, 16, &six);
+	/* A new kithd gives no empty answer, and may learn the name between the two queries. */
 	if (status == NSS_STATUS_SUCCESS || status == NSS_STATUS_NOTFOUND)
 		status = ask(name, 4, &four);
+	else if (six.is_answered && ask(name, 4, &four) == NSS_STATUS_SUCCESS)
+		status = ask(name, 16, &six);
 	else
 		return failed(status, error, h_error);
 	if (six.count + four.count == 0)

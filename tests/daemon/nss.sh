@@ -35,7 +35,29 @@ finds_ipv4() { # SOURCES NAME
 getattr(ctypes.CDLL(None), "__nss_configure_lookup")(b"hosts", sys.argv[1].encode())
 assert socket.getaddrinfo(sys.argv[2], None, socket.AF_INET)[0][4][0] == "127.0.0.1"' "$@"
 }
+# Plays a new kithd: it fails the first so many AAAA queries, and answers all other queries.
+finds_early() { # FAILURES ADDRESS...
+	KITH_DNS_SOCKET=$tmp/early$1 LD_LIBRARY_PATH=$top_builddir/.libs python3 - "$@" <<'END'
+import ctypes, os, socket, sys, threading
+def serve(failures):
+    while True:
+        with server.accept()[0] as client:
+            query = client.recv(512)[2:]
+            address = bytes([127, 0, 0, 1] if query[-3] == 1 else [0] * 15 + [1])
+            reply = query[:2] + b"\x84\0\0\1\0\1" + query[8:]
+            reply += b"\xc0\x0c" + query[-4:] + bytes([0] * 5 + [len(address)]) + address
+            if len(address) == 16 and failures > 0:
+                reply, failures = query[:2] + b"\x80\2" + query[4:], failures - 1
+            client.sendall(bytes([0, len(reply)]) + reply)
+server = socket.create_server(os.environ["KITH_DNS_SOCKET"], family=socket.AF_UNIX)
+threading.Thread(target=serve, args=[int(sys.argv[1])], daemon=True).start()
+getattr(ctypes.CDLL(None), "__nss_configure_lookup")(b"hosts", b"kith")
+assert {row[4][0] for row in socket.getaddrinfo("web.service.kith.internal", None)} == set(sys.argv[2:])
+END
+}
 
+check "an early answer needs no empty AAAA answer" finds_early 9 127.0.0.1
+check "and has both families if it begins between the queries" finds_early 1 127.0.0.1 ::1
 check "a service has an address" finds 127.0.0.1 hosts web.service.kith.internal
 check "a node, too" finds 127.0.0.1 hosts a.node.kith.internal
 check "getaddrinfo() finds both families" finds 127.0.0.1 ahosts web.service.kith.internal

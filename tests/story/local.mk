@@ -35,6 +35,7 @@ slow_programs += %D%/story_change
 slow_programs += %D%/story_clock
 slow_programs += %D%/story_crash
 slow_programs += %D%/story_deleted
+slow_programs += %D%/story_early
 slow_programs += %D%/story_events
 slow_programs += %D%/story_fetch
 slow_programs += %D%/story_join

@@ -104,6 +104,14 @@ int kith_node_tags(struct kith_node *n, kith_us now, struct kith_bytes tags)
 	return 0;
 }
 
+enum kith_expedited kith_node_expedite(struct kith_node *n, enum kith_name_kind kind,
+				       struct kith_bytes name)
+{
+	(void)kind;
+	(void)name;
+	return n->expedited;
+}
+
 int kith_node_rely(struct kith_node *n, kith_us now, const struct kith_mid *mid, bool on)
 {
 	(void)now;

@@ -54,7 +54,8 @@ static void pick(struct kith_request *r, struct kith_bytes key, const struct wan
 			kith_rendezvous_add(best, &count, most,
 					    kith_rendezvous_cost(key, &owner, s->id, s->weight), i);
 	}
-	answer(r, &selection, best, count);
+	if (count > 0 || !kith_wait_withholds_empty(r))
+		answer(r, &selection, best, count);
 }
 
 void kith_services_pick(struct kith_request *r)

@@ -23,6 +23,7 @@
 #define HTTP(m, p, h) .method = #m, .path = "/kith/v1" p, .help = h
 #define OPEN_TO(a) .access = KITH_ACCESS_##a /* also on the application socket: query/request/access.h */
 #define NEEDS_VIEW .needs_view = true
+#define LOOKUP NEEDS_VIEW, .is_lookup = true
 #define WATCH(w) .watch = KITH_WATCH_##w
 
 static const struct kith_call watch_row = {
@@ -59,13 +60,13 @@ const struct kith_call kith_calls[] = {
 	    HTTP(GET, "/history", "past state changes, with reasons and callers"),
 	    ARGS(MAY("name", TEXT), MAY("since_ms", UINT), MAY("until_ms", UINT),
 		 MAY("since_unix_ms", UINT), MAY("until_unix_ms", UINT), MAY("limit", UINT))),
-	ROW("services", LOOK, kith_services_list, OPEN_TO(READ), NEEDS_VIEW, WATCH(SERVICES),
+	ROW("services", LOOK, kith_services_list, OPEN_TO(READ), LOOKUP, WATCH(SERVICES),
 	    HTTP(GET, "/services", "instances of services"),
 	    ARGS(MAY("name", TEXT), MAY("filter", TEXTS), MAY("all", BOOL), MAY("near", BOOL),
 		 MAY("after", TEXT), MAY("limit", UINT), MAY("checkers", BOOL))),
 	ROW("counts", LOOK, kith_services_counts, OPEN_TO(READ), NEEDS_VIEW, ARGS(MAY("name", TEXT)),
 	    HTTP(GET, "/counts", "the number of instances of each service, and of usable ones")),
-	ROW("pick", LOOK, kith_services_pick, OPEN_TO(READ), NEEDS_VIEW,
+	ROW("pick", LOOK, kith_services_pick, OPEN_TO(READ), LOOKUP,
 	    HTTP(GET, "/pick/:name", "the instances of a service that a key maps to"),
 	    ARGS(NEED("key", TEXT), NEED("name", TEXT), MAY("count", UINT), MAY("filter", TEXTS))),
 	ROW("failovers", LOOK, kith_services_failovers, OPEN_TO(READ), NEEDS_VIEW,

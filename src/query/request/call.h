@@ -66,6 +66,7 @@ struct kith_call {
 	bool is_query;     /* its answers are not stored, so it takes no idempotency key */
 	bool lists_if_bare; /* without arguments it changes nothing */
 	bool needs_view;    /* it fails until the host is ready */
+	bool is_lookup;     /* of the service in "name", which may be known earlier */
 	bool has_body; /* of the request; native rows always have one */
 	enum kith_reply_shape shape;
 	const struct kith_arg *args; /* NULL: none */

@@ -144,7 +144,9 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 
 void kith_request_run(struct kith_request *r)
 {
-	if (r->call->needs_view && (kith_wait_for_ready(r) || kith_reply_if_unready(r)))
+	if (r->call->needs_view &&
+	    !(r->call->is_lookup && kith_wait_knows_service(r, kith_arg_text(r, "name"))) &&
+	    (kith_wait_for_ready(r) || kith_reply_if_unready(r)))
 		return;
 	if (r->call->right == KITH_CALL_CHANGE && !r->call->is_frequent &&
 	    !kith_change_only_lists(r))

@@ -21,10 +21,11 @@ struct kith_wait {
 	const struct kith_wait_kind *kind; /* NULL: the request does not wait */
 	struct kith_link link;
 	kith_us until;
-	void *data;				/* owned; see kith_wait_data() */
-	void (*answer)(struct kith_request *r); /* for a call with several forms of answer */
-	uint64_t ticket;			/* of the daemon's work that it waits for */
-	bool needs_disk, is_on_disk;		/* kith_wait_for_disk() was called; its result */
+	void *data;				 /* owned; see kith_wait_data() */
+	void (*answer)(struct kith_request *r);	 /* for a call with several forms of answer */
+	uint64_t ticket;			 /* of the daemon's work that it waits for */
+	bool needs_disk, is_on_disk;		 /* kith_wait_for_disk() was called; its result */
+	char service[KITH_SERVICE_NAME_MAX + 1]; /* an early answer about it ends the wait */
 };
 
 /* A front end embeds it, zeroed, and sets the first group of fields. */
@@ -46,6 +47,7 @@ struct kith_request {
 
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;
+	bool was_empty;	  /* its early answer was, so it needs readiness */
 	bool was_held;	  /* it has waited for readiness or for tests, and runs again */
 	uint16_t status;  /* of the reply, as HTTP has it */
 	uint32_t charged; /* changes counted against the rates of applications */

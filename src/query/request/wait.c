@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/time.h"
+#include "directory/early.h"
 #include "query/request/reply.h"
 
 void *kith_wait_data(struct kith_request *r, size_t size)
@@ -89,9 +90,37 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 	}
 }
 
+static bool knows(const struct kith_request *r, struct kith_bytes service)
+{
+	struct kith_directory *d = r->s->host.directory;
+
+	return kith_is_ready(d) ||
+	       (service.len > 0 &&
+		kith_early_prepare(d, KITH_NAME_SERVICE, service) == KITH_EXPEDITED_ALL);
+}
+
+/* Scripts and libkith-client take an answer over RPC as a sign of readiness. */
+bool kith_wait_knows_service(struct kith_request *r, struct kith_bytes name)
+{
+	if (r->c != NULL || r->was_empty || name.len >= sizeof(r->wait.service))
+		name.len = 0;
+	if (knows(r, name)) {
+		r->was_held = false;
+		return true;
+	}
+	if (name.len > 0)
+		memcpy(r->wait.service, name.p, name.len);
+	return false;
+}
+
+bool kith_wait_withholds_empty(struct kith_request *r)
+{
+	return r->was_empty = kith_wait_for_ready(r);
+}
+
 static void step_ready(struct kith_request *r)
 {
-	if (kith_wait_is_over(r) || kith_is_ready(r->s->host.directory))
+	if (kith_wait_is_over(r) || knows(r, kith_bytes_of(r->wait.service)))
 		kith_wait_end(r);
 }
 

@@ -40,6 +40,12 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 /* Holds a request once, until the host is ready or KITH_RPC_READY_WAIT has passed, because a sync
  * may be about to end. Returns true if it does; the front end then runs the request again. */
 bool kith_wait_for_ready(struct kith_request *r);
+/* Returns whether the host is ready, or may answer an HTTP lookup of this service early
+ * (directory/early.h). Otherwise the next kith_wait_for_ready() also ends once it may. */
+bool kith_wait_knows_service(struct kith_request *r, struct kith_bytes name);
+/* Call it for an empty answer. Returns true if it is early: the request then waits for readiness.
+ */
+bool kith_wait_withholds_empty(struct kith_request *r);
 
 /* Holds a lookup in the same way if `is_pending`, the result of kith_families_look_up(), and
  * returns that. */

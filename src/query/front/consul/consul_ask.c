@@ -7,6 +7,7 @@
 #include "query/front/consul/consul_route.h"
 #include "query/front/consul/consul_word.h"
 #include "query/codec/json.h"
+#include "query/request/wait.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -131,7 +132,7 @@ bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index)
 						   a->row->fields == &kith_consul_health_fields);
 
 	/* An answer without rows is about this host alone. */
-	if (a->row != NULL && !kith_http_require_ready(a->c, 500, "No cluster leader: "))
+	if (a->row != NULL && !a->is_known && !kith_http_require_ready(a->c, 500, "No cluster leader: "))
 		return false;
 	if (has_checks && index < kith_http_drain_index(a->c))
 		index = kith_http_drain_index(a->c);
@@ -481,7 +482,9 @@ void kith_consul_ask_answer_cached(struct kith_consul_ask *a)
 	kith_buf_init(&key, a->d->alloc, KITH_HTTP_CACHE_ENTRY_BYTES);
 	if (a->count > 0)
 		write_cache_key(a, &key);
-	if (key.len == 0 || key.bad)
+	if (a->count == 0 && kith_wait_withholds_empty(&a->c->r))
+		kith_http_answer(a->c, 0, NULL);
+	else if (key.len == 0 || key.bad)
 		write_list(a);
 	else
 		write_list_cached(a, (struct kith_bytes){key.p, key.len});

@@ -40,6 +40,7 @@ struct kith_consul_ask {
 	uint64_t answer_index;
 	kith_us wait;
 	bool only_passing;
+	bool is_known; /* the result of kith_wait_knows_service() */
 	const struct kith_member *near; /* NULL: in no such order */
 
 	struct kith_consul_item *items; /* owned; until the answer */

@@ -207,11 +207,16 @@ static bool awaits_tests(struct kith_http_call *c, struct kith_bytes name)
 
 static void answer_offers(struct kith_http_call *c, const struct kith_consul_row *row)
 {
+	const struct kith_http_arg *near = kith_http_arg(c, "near"); /* that member may be unchecked */
+	const bool is_known = (near == NULL || kith_bytes_are(near->value, "_agent")) &&
+			      kith_wait_knows_service(&c->r, c->params[0]);
 	const struct kith_offer_range range = kith_directory_offers(c->host->directory, c->params[0]);
 	struct kith_consul_ask ask;
 
-	if (!is_named(c, "Missing service name") || !kith_consul_ask_read(&ask, c, row) ||
-	    !kith_consul_ask_is_due(&ask, range.index) || awaits_tests(c, c->params[0]))
+	if (!is_named(c, "Missing service name") || !kith_consul_ask_read(&ask, c, row))
+		return;
+	ask.is_known = is_known;
+	if (!kith_consul_ask_is_due(&ask, range.index) || awaits_tests(c, c->params[0]))
 		return;
 	if (kith_consul_ask_decide(&ask, range, NULL, add_instance))
 		kith_consul_ask_answer_cached(&ask);

@@ -5,6 +5,7 @@
 #include "directory/failover.h"
 #include "query/codec/json.h"
 #include "query/request/reply.h"
+#include "query/request/wait.h"
 #include "query/state/changes.h"
 #include "query/state/filter.h"
 #include "query/state/members.h"
@@ -342,9 +343,12 @@ void kith_http_native(struct kith_http_call *c)
 	struct kith_buf args;
 
 	if (m->watch != KITH_WATCH_NONE) {
+		const struct kith_http_arg *name = m->is_lookup ? kith_http_arg(c, "name") : NULL;
+		const struct kith_bytes service = name != NULL ? name->value : kith_bytes_of("");
+
 		(void)!kith_directory_follow(c->host->directory, c->t.now);
 		/* A long poll on an incomplete view would only delay its failure. */
-		if ((!m->needs_view || kith_is_ready(c->host->directory)) && waits(c, m))
+		if ((!m->needs_view || kith_wait_knows_service(&c->r, service)) && waits(c, m))
 			return;
 		/* The row answers with what is so now, and an older index would wake for that once more. */
 		(void)!kith_directory_update(c->host->directory);

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -99,11 +100,90 @@ static void waiting_requests_are_answered_when_the_host_is_ready(void **state)
 	http_is(&w, "GET /kith/v1/ready", 200);
 }
 
+static void read_ahead(void)
+{
+	(void)fake_node_offer(w.rpc.node, &w.rpc.node->members[0], "db", 5432);
+	w.rpc.app.host.directory->early_node = w.rpc.node;
+	w.rpc.node->expedited = KITH_EXPEDITED_ALL;
+}
+
+static void one_service_is_answered_once_it_is_checked(void **state)
+{
+	static const char *const requests[] = {
+		"GET /kith/v1/services?name=db",
+		"GET /kith/v1/pick/db?key=k",
+		"GET /v1/health/service/db?passing&near=_agent",
+		"GET /v1/catalog/service/db?index=7",
+	};
+
+	(void)state;
+	read_ahead();
+	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++) {
+		w.rpc.node->expedited = KITH_EXPEDITED_SOME;
+		assert_non_null(http_ask(&w, requests[i]));
+		w.rpc.node->expedited = KITH_EXPEDITED_ALL;
+		http_run(&w, 0);
+		assert_int_equal(w.status, 200);
+		http_holds(&w, "5432");
+	}
+}
+
+static void no_other_answer_comes_early(void **state)
+{
+	static const char *const requests[] = {
+		"GET /kith/v1/services",
+		"GET /kith/v1/services?name=d*",
+		"GET /kith/v1/services?name=DB",
+		"GET /kith/v1/services?name=db&filter=port==1",
+		"GET /kith/v1/pick/db?key=k&filter=port==1",
+		"GET /v1/health/service/db?tag=none",
+		"GET /v1/health/service/db?filter=Service.Port==1",
+		"GET /v1/health/service/db?near=db-1",
+		"GET /v1/health/service/none",
+		"GET /v1/catalog/services",
+	};
+	struct kith_rpc_conn *conn = rpc_connect(&w.rpc, KITH_RPC_TCP);
+
+	(void)state;
+	read_ahead();
+	rpc_ask(&w.rpc, conn, "kith.services", 1, "{'name':'db'}");
+	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++) {
+		ask_and_wait(requests[i]);
+		assert_int_equal(w.status, strstr(requests[i], " /v1/") != NULL ? 500 : 503);
+		http_holds(&w, "has not synchronised with any member");
+	}
+	(void)rpc_take(&w.rpc, conn);
+	rpc_holds(rpc_take(&w.rpc, conn), "not_ready");
+	http_is(&w, "GET /kith/v1/ready", 503);
+}
+
+static void an_early_index_blocks(void **state)
+{
+	static const char *const paths[] = {"/v1/health/service/db?wait=9s",
+					    "/kith/v1/services?name=db&wait_ms=9000"};
+	char request[128];
+
+	(void)state;
+	read_ahead();
+	for (size_t i = 0; i < 2; i++) {
+		http_is(&w, "GET /v1/health/service/db", 200);
+		snprintf(request, sizeof(request), "GET %s&index=%s", paths[i],
+			 http_header(&w, "X-Consul-Index"));
+		ask_and_wait(request);
+		assert_int_equal(w.status, 0);
+		http_run(&w, 10 * KITH_SECOND);
+		assert_int_equal(w.status, 200);
+	}
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		TEST(lookups_fail_and_name_the_cause),
+		TEST(one_service_is_answered_once_it_is_checked),
+		TEST(no_other_answer_comes_early),
+		TEST(an_early_index_blocks),
 		TEST(calls_about_this_host_work),
 		TEST(waiting_requests_are_answered_when_the_host_is_ready),
 	};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Which bytes are a query, and what an answer is like that does not fit. */
+#include "query/front/dns/dns_answer.h"
 #include "support/dns_world.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,6 +48,45 @@ static void not_even_no_is_said_before_the_host_is_ready(void **state)
 	alloc_fail_next(&w.heap, 0, false);
 	assert_string_equal(dns_world_told(&w, "web.service.consul", DNS_A), "NOERROR aa: A 10.0.0.1, A 10.1.1.7");
 	assert_int_equal(kith_dns_counters(w.dns)->unready, 5);
+}
+
+static void read_ahead(enum kith_expedited result)
+{
+	memcpy(w.directory.unready, "not ready", sizeof("not ready"));
+	w.directory.early_node = w.node;
+	w.node->expedited = result;
+}
+
+static void an_early_answer_has_records_and_needs_one_name(void **state)
+{
+	static const char *const refused[] = {
+		"none.service.consul", "v9.web.service.consul", "six.service.consul", "none.node.consul",
+		"web.service.peers.consul", "web.service.dc1.consul", "web.query.consul",
+		"alias.service.consul", "hosted.service.consul"};
+
+	(void)state;
+	read_ahead(KITH_EXPEDITED_ALL);
+	fake_node_offer(w.node, w.n1, "alias", 80)->addrs = DNS_MSGPACK("\x91\xB2web.service.consul");
+	fake_node_offer(w.node, w.n1, "hosted", 80)->addrs = DNS_MSGPACK("\x91\xAEn2.node.consul");
+	assert_string_equal(dns_world_told(&w, "v1.web.service.consul", DNS_A), "NOERROR aa: A 10.0.0.1");
+	assert_string_equal(dns_world_told(&w, "n1.node.consul", DNS_A), "NOERROR aa: A 10.0.0.1");
+	for (size_t i = 0; i < 2 * sizeof(refused) / sizeof(*refused); i++) /* again from the memo */
+		assert_string_equal(dns_world_told(&w, refused[i / 2], DNS_A), "SERVFAIL:");
+	w.directory.routing.is_classic = w.n2->unconfirmed = true;
+	assert_string_equal(dns_world_told(&w, "web.service.consul", DNS_A), "SERVFAIL:");
+}
+
+static void a_query_waits_briefly_for_its_checks(void **state)
+{
+	const struct dns_query q = dns_query_edns("web.service.consul", DNS_A, 1232, 0);
+	const kith_us until = w.t.now + KITH_FAMILIES_HOLD_US;
+
+	(void)state;
+	read_ahead(KITH_EXPEDITED_SOME);
+	for (; w.t.now <= until; w.t.now += 10 * KITH_MS)
+		assert_int_equal(kith_dns_awaits_tests(w.dns, w.t, (struct kith_bytes){q.p, q.len}),
+				 w.t.now < until);
+	assert_string_equal(dns_world_told(&w, "web.service.consul", DNS_A), "SERVFAIL:");
 }
 
 static void edns_is_answered_in_kind(void **state)
@@ -360,6 +400,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		TEST(not_even_no_is_said_before_the_host_is_ready),
+		TEST(an_early_answer_has_records_and_needs_one_name),
+		TEST(a_query_waits_briefly_for_its_checks),
 		TEST(edns_is_answered_in_kind),
 		TEST(what_is_no_question_is_not_taken_for_one),
 		TEST(long_queries_are_refused),
