@@ -310,6 +310,7 @@ check.exec = touch /tmp/made && echo /tmp/made is empty, not found in /proc/self
 [service.other-right]
 check.exec = cat /etc/shadow
 CONF
+on a "$install procps"
 on a 'touch /home/ready /tmp/ready /dev/ready; chmod 777 /srv; systemctl restart kithd'
 for case in proc:command-checks process:command-checks ionice:command-checks home:ProtectHome=no \
 	tmp:PrivateTmp=no device:PrivateDevices=no write:ReadWritePaths=; do
