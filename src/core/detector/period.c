@@ -20,6 +20,9 @@
 #include "core/transport/packet.h"
 #include "core/transport/stream.h"
 #include "core/trust/self.h"
+#include <string.h>
+
+enum { SMALL_CIRCLE_MEMBERS = 16 }; /* a larger one gets over two random far probes a period */
 
 bool kith_period_init(struct kith_node *n)
 {
@@ -201,6 +204,48 @@ static struct kith_peer *next_target(struct kith_node *n)
 	return p != NULL && kith_rounds_of(n, p, KITH_ROUND_PERIOD) == NULL ? p : NULL;
 }
 
+static bool is_small_circle(const struct kith_zone *z)
+{
+	return z->is_group && z->present >= KITH_ZONE_WATCHFUL && z->present <= SMALL_CIRCLE_MEMBERS;
+}
+
+/* The small circles form a ring by name. Returns `own` if it is the only one. */
+static const struct kith_zone *next_small_circle(const struct kith_zones *zs, const struct kith_zone *own)
+{
+	const struct kith_zone *first = own, *next = NULL;
+
+	for (const struct kith_zone *z = zs->list; z < zs->list + zs->count; z++) {
+		if (!is_small_circle(z))
+			continue;
+		if (strcmp(z->name, first->name) < 0)
+			first = z;
+		if (strcmp(z->name, own->name) > 0 && (next == NULL || strcmp(z->name, next->name) < 0))
+			next = z;
+	}
+	return next != NULL ? next : first;
+}
+
+/* The random far probes can miss a small circle for many periods, and if all of it loses power, nobody
+ * there reports that. The members of the previous one therefore take turns to probe it once a period.
+ * A path in trouble gets no such probe. */
+static void probe_small_circle(struct kith_node *n)
+{
+	static const struct kith_mid ring_start;
+	const struct kith_zone *own = &n->zones->list[n->zones->own], *next;
+	struct kith_peer *p;
+	uint32_t rank;
+
+	if (!is_small_circle(own) || (next = next_small_circle(n->zones, own)) == own)
+		return;
+	rank = n->period->slot % own->present;
+	if (kith_zone_rank(n, &ring_start, rank + 1) != rank)
+		return;
+	p = kith_zone_pick_in(n, next->group);
+	if (p != NULL && !kith_silence_doubts_path(p) && kith_rtt_is_prompt(n, p) &&
+	    kith_budget_has(n, p, KITH_TRAFFIC_EXTRA) && !kith_queue_covers(n, p, KITH_ROUND_PERIOD))
+		(void)kith_queue_round(n, p, KITH_CAUSE_PERIOD);
+}
+
 void kith_period_on_timer(struct kith_node *n, void *owner)
 {
 	const kith_us interval = n->rules->interval(n);
@@ -215,6 +260,7 @@ void kith_period_on_timer(struct kith_node *n, void *owner)
 		kith_probe_begin(n, p, KITH_CAUSE_PERIOD);
 	if (n->period->turn % 2 == 1)
 		ping_a_dead(n);
+	probe_small_circle(n);
 	check_port(n);
 	kith_idle_on_period(n);
 	kith_timer_set(n, &n->period->timer,

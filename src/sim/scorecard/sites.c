@@ -201,6 +201,7 @@ static const struct layout layouts[SITES_CELLS] = {
 	{"sites/eighty", change, 4, 79, 4, 0, 0, false},
 	{"sites/dark", power_off, 20, 2, 20, 0, 0, true},
 	{"sites/small-dark", power_off, 3, 2, 3, 0, 0, false},
+	{"sites/five-dark", power_off, 5, 2, 5, 0, 0, false},
 	{"sites/office-dark", power_off, 12, 8, 2, 125000, 20 * KITH_MS, false},
 	{"sites/branch-dark", power_off, 5, 1, 2, 0, 0, false},
 	{"sites/cold-start", cold_start, 30, 1, 30, 0, 830 * KITH_MS, false},

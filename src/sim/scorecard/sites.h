@@ -10,7 +10,7 @@
 
 #include "sim/scorecard/score.h"
 
-enum { SITES_CELLS = 11 };
+enum { SITES_CELLS = 12 };
 
 /* Returns a name such as sites/outage. index is below SITES_CELLS. */
 const char *sites_name(uint32_t index);

@@ -337,7 +337,7 @@ static void every_eighth_probe_crosses(void **state)
 	struct scene s;
 
 	(void)state;
-	setup(&s, 8, 16, 0, 0);
+	setup(&s, 8, 17, 0, 0);
 	while (s.f.now < FIX_START + PERIODS * KITH_SECOND) {
 		fix_run(&s.f, 20 * KITH_MS);
 		near += answers_of(&s, "");
