@@ -376,13 +376,17 @@ void kith_join_hint(struct kith_node *n, const struct kith_addr *a)
 
 void kith_join_start(struct kith_node *n)
 {
+	/* The hints follow the first group of seeds, because a long list of them may be outdated. */
+	const uint32_t seeds = n->join->seed_count;
+	const uint32_t later_seeds = seeds > KITH_JOIN_PARTNERS ? seeds - KITH_JOIN_PARTNERS : 0;
 	struct kith_dial *d;
 	uint32_t i;
 
 	for (i = 0; (d = dial_at(n, i)) != NULL; i++)
-		if (is_hint(n, d) ? dial_of(n, &d->seed.addr) == NULL : !is_free(d))
-			kith_timer_set(n, &d->timer,
-				       d->is_managed && !d->is_forced ? staggered(n, i) : n->now);
+		if (is_hint(n, d) && dial_of(n, &d->seed.addr) == NULL)
+			kith_timer_set(n, &d->timer, staggered(n, i - later_seeds));
+		else if (!is_hint(n, d) && !is_free(d))
+			kith_timer_set(n, &d->timer, is_removable(d) ? staggered(n, i) : n->now);
 	schedule_sweep(n);
 	/* Whom we know from before our restart is asked beside the seeds. */
 	if (has_company(n))
