@@ -43,7 +43,7 @@ static const struct meaning fields[] = {
 	{"", "since", "The start of the present state."},
 	{"Error", "code", "The kind of error; see Errors in kith-api(7)."
 	 KITH_CALL_ERRORS(WORD)},
-	{"Error", "exit", "The exit status of the kith command for this error."},
+	{"Error", "exit", "The exit status of kith(1) for this error."},
 	{"Error", "temporary",
 	 "Why the same request may succeed later; see Errors in kith-api(7). Retry after an unknown "
 	 "cause too."
