@@ -22,6 +22,7 @@ from measure import BUILD, Kithd, Process, await_true, cpu_s, enter_namespace, i
 
 SIZES = "10:0,100:0,100:1000,1000:0,1000:10000,5000:0,10000:0,10000:100000"
 REAL_MAX = 100  # members
+SERVICES_MAX = 512  # of one host
 NAMES = 1000
 SETTLE_S = 20
 SETTINGS = "[dns]\nlisten =\n"  # the daemons would share its default address
@@ -151,6 +152,9 @@ def main() -> None:
     options = parser.parse_args()
     if any(members < options.runs + 2 for members, _ in options.sizes):
         parser.error(f"too few members for {options.runs} newcomers: use {options.runs + 2} or more")
+    for members, instances in options.sizes:
+        if instances > SERVICES_MAX * (members - options.runs):
+            parser.error(f"{members}:{instances} gives a host over {SERVICES_MAX} services: use more members")
     enter_namespace()
     print_row("members", "instances", "others", "build",
               *(cell for name in COLUMNS for cell in (name, "worst")))
