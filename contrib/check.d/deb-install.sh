@@ -90,7 +90,7 @@ cp "$cache"/packages/*.deb "$cache"/packages/optional/*.deb "$top_srcdir/tests/d
 new_host a b
 new_host c b
 need "newer packages" make_newer "$work/a/root/newer"
-need "a gets systemd" prepare a "cd /root; $install systemd python3-minimal faketime; $install -d $chosen"
+need "a gets systemd" prepare a "cd /root; $install systemd python3-minimal faketime procps; $install -d $chosen"
 need "b installs the packages without it" prepare b "cd /root; $install $chosen; test ! -e /bin/systemctl"
 need "the image builds" prepare c "cd /root; install -Dt $(instruction COPY | sed -E 's/(.*) (.*)/\2 \1/')
 	$(instruction RUN)"
@@ -310,7 +310,6 @@ check.exec = touch /tmp/made && echo /tmp/made is empty, not found in /proc/self
 [service.other-right]
 check.exec = cat /etc/shadow
 CONF
-on a "$install procps"
 on a 'touch /home/ready /tmp/ready /dev/ready; chmod 777 /srv; systemctl restart kithd'
 for case in proc:command-checks process:command-checks ionice:command-checks home:ProtectHome=no \
 	tmp:PrivateTmp=no device:PrivateDevices=no write:ReadWritePaths=; do
