@@ -70,6 +70,7 @@ static void an_early_answer_has_records_and_needs_one_name(void **state)
 	fake_node_offer(w.node, w.n1, "hosted", 80)->addrs = DNS_MSGPACK("\x91\xAEn2.node.consul");
 	assert_string_equal(dns_world_told(&w, "v1.web.service.consul", DNS_A), "NOERROR aa: A 10.0.0.1");
 	assert_string_equal(dns_world_told(&w, "n1.node.consul", DNS_A), "NOERROR aa: A 10.0.0.1");
+	assert_string_equal(dns_world_told(&w, "0a000009.addr.consul", DNS_A), "NOERROR aa: A 10.0.0.9");
 	for (size_t i = 0; i < 2 * sizeof(refused) / sizeof(*refused); i++) /* again from the memo */
 		assert_string_equal(dns_world_told(&w, refused[i / 2], DNS_A), "SERVFAIL:");
 	w.directory.routing.is_classic = w.n2->unconfirmed = true;
