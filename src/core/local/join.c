@@ -374,17 +374,26 @@ void kith_join_hint(struct kith_node *n, const struct kith_addr *a)
 	d->seed.addr = *a;
 }
 
-void kith_join_start(struct kith_node *n)
+/* A join cancels the hints that still wait. One may be the only way to the running cluster, so it waits
+ * only if the snapshot is recent and lists its member. It then follows the first group of seeds. */
+static kith_us hint_due_at(const struct kith_node *n, const struct kith_dial *d, uint32_t position)
 {
-	/* The hints follow the first group of seeds, because a long list of them may be outdated. */
 	const uint32_t seeds = n->join->seed_count;
 	const uint32_t later_seeds = seeds > KITH_JOIN_PARTNERS ? seeds - KITH_JOIN_PARTNERS : 0;
+
+	if (!n->partners->is_informed || !is_listed_by_up(n, &d->seed.addr))
+		return n->now;
+	return staggered(n, position - later_seeds);
+}
+
+void kith_join_start(struct kith_node *n)
+{
 	struct kith_dial *d;
 	uint32_t i;
 
 	for (i = 0; (d = dial_at(n, i)) != NULL; i++)
 		if (is_hint(n, d) && dial_of(n, &d->seed.addr) == NULL)
-			kith_timer_set(n, &d->timer, staggered(n, i - later_seeds));
+			kith_timer_set(n, &d->timer, hint_due_at(n, d, i));
 		else if (!is_hint(n, d) && !is_free(d))
 			kith_timer_set(n, &d->timer, is_removable(d) ? staggered(n, i) : n->now);
 	schedule_sweep(n);

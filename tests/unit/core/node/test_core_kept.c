@@ -151,10 +151,7 @@ static void a_choice_of_hints_is_asked(void **state)
 	assert_int_equal(hints(&f), KITH_HINTS_MAX);
 	goes_on(&f);
 	fix_run(&f, 10 * KITH_MS);
-	assert_int_equal(fix_count(&f, KITH_OUT_CONNECT), KITH_JOIN_PARTNERS + 1); /* and a partner */
-	fix_run(&f, KITH_HINTS_MAX / KITH_JOIN_PARTNERS * KITH_DIAL_STAGGER);
-	for (i = 0; i < KITH_HINTS_MAX; i++)
-		assert_int_equal(f.n->join->dials[KITH_SEEDS_MAX + i].seed.attempts, 1);
+	assert_int_equal(fix_count(&f, KITH_OUT_CONNECT), KITH_HINTS_MAX + 1); /* and a partner */
 	assert_int_equal(kith_node_seeds(f.n, &cursor, &seed), 0);
 	fix_run(&f, 60 * KITH_SECOND);
 	assert_int_equal(fix_events(&f, KITH_EVENT_SEED), 0);
