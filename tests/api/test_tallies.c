@@ -50,7 +50,7 @@ static void a_new_node_lists_every_label_kind_by_kind(void **state)
 		[KITH_TALLY_DEFERRED] = "probe relay data ",
 		[KITH_TALLY_BUDGET] = "a ",
 		[KITH_TALLY_LIMITED] = ("member_rate stall_rate stall_relays hints syncs tree "
-					"lazy_gossip lost event_rate sender crossing ")};
+					"lazy_gossip lost event_rate sender crossing read_ahead ")};
 	struct kith_node *n = lone_node();
 	struct kith_tally t;
 	uint32_t cursor = 0;

@@ -29,13 +29,13 @@
 	X(STALL_RELAYS, "stall_relays")                                                            \
 	X(HINTS, "hints")                                                                          \
 	X(SYNCS, "syncs")                                                                          \
-	X(READ_AHEAD, "read_ahead")                                                                \
 	X(TREE, "tree")                                                                            \
 	X(LAZY_GOSSIP, "lazy_gossip")                                                              \
 	X(LOST, "lost")                                                                            \
 	X(EVENT_RATE, "event_rate")                                                                \
 	X(SENDER, "sender")                                                                        \
-	X(CROSSING, "crossing")
+	X(CROSSING, "crossing")                                                                    \
+	X(READ_AHEAD, "read_ahead")
 enum kith_limited {
 #define X(name, label) KITH_LIMITED_##name,
 	KITH_LIMITED(X)
