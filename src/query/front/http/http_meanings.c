@@ -169,7 +169,7 @@ static const struct meaning fields[] = {
 	 ITEM("passing", "it works")},
 	{"", "steady", "If false, the instance is in the answer, but picks give it no keys."},
 	{"", "stale", "The instance is only the last knowledge of this host, which is cut off."},
-	{"", "steady_total", "The total as it would be if no host were silent; kith wait counts this."},
+	{"", "steady_total", "The total as it would be if no host were silent; the verb wait counts this."},
 	{"", "silent",
 	 "The instances that keep their keys in picks, although a failed probe has taken them out of the"
 	 " answer. A watch adds the quarantined ones. A list has this field only on its first page."},
@@ -212,7 +212,7 @@ static const struct meaning fields[] = {
 	{"Maintenance", "checked_elsewhere",
 	 "The ids of external services that other checkers keep in the answers."},
 	{"Maintenance", "stopping",
-	 "The ids that stay drained, because kith run is stopping their programs."},
+	 "The ids that stay drained, because the verb run is stopping their programs."},
 
 	/* Checks */
 	{"Check CheckResult", "kind", "What makes the check pass."
