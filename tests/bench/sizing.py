@@ -154,7 +154,7 @@ def main() -> None:
         parser.error(f"too few members for {options.runs} newcomers: use {options.runs + 2} or more")
     for members, instances in options.sizes:
         if instances > SERVICES_MAX * (members - options.runs):
-            parser.error(f"{members}:{instances} gives a host over {SERVICES_MAX} services: use more members")
+            parser.error(f"{members}:{instances} gives a host over {SERVICES_MAX} services: add members")
     enter_namespace()
     print_row("members", "instances", "others", "build",
               *(cell for name in COLUMNS for cell in (name, "worst")))

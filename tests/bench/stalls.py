@@ -104,8 +104,9 @@ def few_down(cluster: Cluster, kithd: pathlib.Path) -> Rows:
 
 
 def await_failures(cluster: Cluster, stopped: int) -> None:
+    """The crowd may pass on a few members' newer records, which end their announced stops."""
     for number in range(1, stopped + 1, max(1, stopped // 100)):
-        await_true(lambda: cluster.get(f"/kith/v1/members/m{number}")["member"]["state"] == "failed",
+        await_true(lambda: cluster.get(f"/kith/v1/members/m{number}")["member"]["state"] != "restarting",
                    f"the failure of m{number}", 0.3)
 
 
@@ -114,6 +115,8 @@ def stops(cluster: Cluster, kithd: pathlib.Path) -> Rows:
     for name, stopped, goal_ms in ("400", min(400, half), 30), ("half", half, 100):
         with unreachable(stopped, "reject"), cluster.running(kithd, stopped, RESTARTING):
             measured = cost(cluster, lambda: await_failures(cluster, stopped))
+            if (failed := count(cluster, "failed")) < 0.9 * stopped:
+                sys.exit(f"{kithd} declared only {failed} of {stopped} stopped members failed")
             yield f"{name} stop and stay down", goal_ms, measured
             if name == "half":
                 yield "status, half down", 150, read_cost(cluster, "/kith/v1/status")
