@@ -20,4 +20,5 @@ done
 check "the seeds after those of tests/sim/swarm.sh hold" "$sim" swarm --clear --seed 31 --count 20
 check "a swarm in which the wait for a lost event outlasts 60 periods" \
 	"$sim" swarm --clear --same-key --one-link --seed 11164
+check "a swarm in which a restarting member is far beyond its zone" "$sim" swarm --clear --seed 7151329
 done_testing

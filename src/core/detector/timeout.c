@@ -43,6 +43,16 @@ static const struct kith_round_step steps[KITH_ROUND_CUSTOM][5] = {
 			       {EXPRESS_QUARTERS, 0, KITH_DO_VERDICT}},
 };
 
+/* Returns the least Td for a round that follows a miss of a restarting member. The member may be
+ * far beyond the path's mean, and its refusals give no sample that would correct the estimate. */
+static kith_us restart_retry_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	const kith_us most_us = 500 * KITH_MS; /* around the earth; more would hide a death */
+	const kith_us rtt_us = kith_rtt_possible_us(n, p);
+
+	return rtt_us > 0 ? kith_us_min(3 * rtt_us / 2, most_us) : most_us;
+}
+
 /* SWIM and Lifeguard keep a round within its period. A severely overloaded node measures mostly its
  * own lag, which the round already includes. */
 void kith_timeout_follow_path(const struct kith_node *n, struct kith_round *r)
@@ -61,6 +71,9 @@ void kith_timeout_follow_path(const struct kith_node *n, struct kith_round *r)
 			r->direct_us,
 			kith_us_min(n->timing.period,
 				    HEALING_ROUND_TRIPS * kith_rtt_expected_us(n, r->target)));
+	if (r->kind == KITH_ROUND_REACH && r->target->status == KITH_STATUS_RESTARTING &&
+	    r->target->ledger->silence.misses > 0)
+		r->direct_us = kith_us_max(r->direct_us, restart_retry_us(n, r->target));
 	/* A member that was never measured may be far beyond the path's mean. The search of a lost
 	 * zone would pay for the cautious estimate at each step. */
 	if (r->is_new) {
