@@ -2,7 +2,8 @@
 #include "directory/targets.h"
 #include "directory/families_in.h"
 
-#define NAMED_US (300 * KITH_SECOND) /* a proxy repeats its SRV query much sooner */
+#define NAMED_US (300 * KITH_SECOND)   /* a proxy repeats its SRV query much sooner */
+#define DEFERRED_US (15 * KITH_SECOND) /* a resolver needs some seconds to retry kithd */
 #define NOT_NAMED ((kith_us)1)
 
 static const struct kith_listed_member *entry_of(const struct kith_member *m)
@@ -72,6 +73,19 @@ void kith_target_note(struct kith_directory *d, const struct kith_offer *o, kith
 	t->targets.until = expires_at + NAMED_US;
 	t->targets.last = o->member->mid;
 	kith_listed_offer_find(entry_of(o->member), o->service.key)->named_until = t->targets.until;
+}
+
+/* Later builds with that version number have given the name, if they have stored `until`. */
+void kith_targets_defer(struct kith_directory *d, kith_us now)
+{
+	if (d->families.targets.until == 0)
+		d->families.targets.deferred_until = now + DEFERRED_US;
+}
+
+bool kith_target_is_deferred(const struct kith_directory *d, const struct kith_offer *o,
+			     kith_us now)
+{
+	return now < d->families.targets.deferred_until && may_omit(d, o->member) && lacks_ipv6(o);
 }
 
 /* A restart forgets which instances were named, and a proxy may ask for AAAA before it asks for

@@ -69,9 +69,13 @@ class Cluster(Workspace):
         self.certificates = Certificates(self.directory, self.servers)
         self.etcd, self.etcdctl, self.proxies, self.loads = None, None, [], []
 
+    def wait_rounds(self, host, count):
+        goal = host.stats("node.rounds") + count
+        require(lambda: host.stats("node.rounds") >= goal, f"{host.name} probes")
+
     def settle(self, host):
-        goal = host.stats("node.rounds") + ROUNDS
-        require(lambda: host.stats("node.rounds") >= goal and self.lab.all_see_all(), "all see all")
+        self.wait_rounds(host, ROUNDS)
+        require(self.lab.all_see_all, "all see all")
 
     def start(self, etcd_address, web_address):
         programs.KITHD = OLD
@@ -109,6 +113,8 @@ class Cluster(Workspace):
 
     def restart(self, host):
         assert host.stop() == 0
+        if host is self.client:  # a slow restart, which outlasts HAProxy's hold of a former target
+            self.wait_rounds(self.servers[0], 3)
         programs.KITHD = NEW
         host.start()
         until(answers.a_records, host, gap_s=0.01)
@@ -136,6 +142,7 @@ def upgrade(lab, hosts, etcd_address="::", web_address="::"):
             cluster.upgrade(host)
         wait_for(lambda: cluster.proxies[0].targets() == set(map(member_name, cluster.servers)), BOUND_S,
                  "HAProxy's targets end as the members' names")
+        cluster.settle(cluster.client)
         # etcd resolves its peers only for new connections. Its own recovery may lose a request.
         cluster.etcdctl.stop()
         cluster.etcd.restart(cluster.servers[0])

@@ -182,7 +182,9 @@ static void scan_lines(struct kith_bytes lines, kith_journal_visit_f *visit, voi
 	}
 }
 
-static int scan_file(const char *dir, const char *name, kith_journal_visit_f *visit, void *ctx)
+/* Skips the blocks without `needle`, because parsing costs much more than reading. */
+static int scan_file(const char *dir, const char *name, const char *needle,
+		     kith_journal_visit_f *visit, void *ctx)
 {
 	uint8_t block[KITH_HISTORY_LINE_BYTES];
 	char path[KITH_PATH_MAX];
@@ -197,7 +199,8 @@ static int scan_file(const char *dir, const char *name, kith_journal_visit_f *vi
 	while ((n = pread(fd, block, sizeof(block), at)) > 0) {
 		const size_t len = whole_lines(block, (size_t)n);
 
-		scan_lines((struct kith_bytes){block, len}, visit, ctx);
+		if (memmem(block, len, needle, strlen(needle)) != NULL)
+			scan_lines((struct kith_bytes){block, len}, visit, ctx);
 		at += len > 0 ? (off_t)len : n;
 	}
 	error = n < 0 ? errno : 0;
@@ -229,7 +232,7 @@ static int rotate(const char *dir, size_t max_bytes)
 
 	kith_buf_init(&lasting, &kith_alloc_libc, LASTING_MAX_BYTES);
 	/* An unreadable file must not stop the history. */
-	(void)scan_file(dir, KITH_STATE_HISTORY_OLD, collect_lasting, &lasting);
+	(void)scan_file(dir, KITH_STATE_HISTORY_OLD, "", collect_lasting, &lasting);
 	error = rename_file(dir, KITH_STATE_HISTORY, KITH_STATE_HISTORY_OLD);
 	while (error == 0 && lasting.len > 0) {
 		error = fill_file(dir, KITH_STATE_HISTORY_LONG, max_bytes / 8, &lasting);
@@ -259,7 +262,7 @@ static int scan_all(const char *dir, struct kith_bytes unwritten, kith_journal_v
 	int error = 0;
 
 	for (size_t i = 0; error == 0 && i < sizeof(names) / sizeof(*names); i++)
-		error = scan_file(dir, names[i], i < LONG_FILES ? visit_long : visit, ctx);
+		error = scan_file(dir, names[i], "", i < LONG_FILES ? visit_long : visit, ctx);
 	scan_lines(unwritten, visit, ctx);
 	return error;
 }
@@ -280,4 +283,21 @@ int kith_journal_search(const char *dir, struct kith_bytes unwritten, struct kit
 	keep_newest(s);
 	kith_buf_fini(&s->instances);
 	return s->lines.bad ? ENOMEM : error;
+}
+
+static void note_start(void *version, struct kith_bytes line, const struct kith_history_entry *e)
+{
+	(void)line;
+	if (strcmp(e->kind, "daemon") == 0 && strcmp(e->event, "started") == 0)
+		snprintf(version, KITH_HISTORY_FIELD_BYTES + 1, "%s", e->reason);
+}
+
+bool kith_journal_last_ran(const char *dir, const char *version)
+{
+	char last[KITH_HISTORY_FIELD_BYTES + 1] = "";
+
+	for (size_t i = sizeof(names) / sizeof(*names); i-- > 0 && last[0] == '\0';)
+		if (scan_file(dir, names[i], "\tdaemon\tstarted\t", note_start, last) != 0)
+			return false;
+	return strcmp(last, version) == 0;
 }

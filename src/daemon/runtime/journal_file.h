@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The files of the history. These functions block, so the saver's thread runs them.
+ * The files of the history. These functions block, so a running kithd calls them in the saver's
+ *thread.
  *
  *	history --full--> history.old --without the churn--> history.long --full--> history.long.old
  */
@@ -32,5 +33,7 @@ int kith_journal_scan(const char *dir, struct kith_bytes unwritten, kith_journal
 /* Searches the same entries. Returns 0 or errno. */
 int kith_journal_search(const char *dir, struct kith_bytes unwritten,
 			struct kith_journal_search *s);
+/* Returns whether the last recorded start was one of that version. */
+bool kith_journal_last_ran(const char *dir, const char *version);
 
 #endif
