@@ -61,6 +61,8 @@ ask a register slow:1 --check-tcp 1 --check-failures 5 --check-warn-after 2
 ask a renew a -a test.authority --days 500 --external
 catalog_register a '{"Node": "relay", "Address": "192.0.2.25", "Service": {"Service": "mail", "Port": 25},
 	"Check": {"CheckID": "disk", "Status": "warning"}}'
+catalog_register a '{"Node": "a", "Address": "127.84.0.1",
+	"Service": {"Service": "cache", "Port": 11211, "Tags": ["lent"]}}'
 ask a authority renewer b -a test.authority >b.renewer
 ask a authority pool app -a test.authority --name 'app-*' --service app
 ask a ticket -a app.pool >app.ticket
