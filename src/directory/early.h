@@ -13,6 +13,6 @@
 /* Checks the records behind a name, and updates the directory. Only KITH_EXPEDITED_ALL allows an
  * answer. After KITH_EXPEDITED_SOME, a call in the next turn continues the checks. */
 enum kith_expedited kith_early_prepare(struct kith_directory *d, enum kith_name_kind kind,
-				       struct kith_bytes name);
+				       struct kith_bytes name, kith_us now);
 
 #endif

@@ -109,7 +109,7 @@ static bool join_and_compare(struct cluster *c, const char *name, uint32_t expec
 	d.early_node = cluster_node(c, NEWCOMER);
 	while (!is_early && !is_ready(c, NULL)) {
 		assert_true(cluster_step(c, deadline));
-		is_early = kith_early_prepare(&d, KITH_NAME_SERVICE, kith_bytes_of(name)) ==
+		is_early = kith_early_prepare(&d, KITH_NAME_SERVICE, kith_bytes_of(name), 0) ==
 			   KITH_EXPEDITED_ALL;
 	}
 	if (is_early) {

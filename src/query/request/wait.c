@@ -96,7 +96,7 @@ static bool knows(const struct kith_request *r, struct kith_bytes service)
 
 	return kith_is_ready(d) ||
 	       (service.len > 0 &&
-		kith_early_prepare(d, KITH_NAME_SERVICE, service) == KITH_EXPEDITED_ALL);
+		kith_early_prepare(d, KITH_NAME_SERVICE, service, r->t.now) == KITH_EXPEDITED_ALL);
 }
 
 /* Scripts and libkith-client take an answer over RPC as a sign of readiness. */
@@ -127,10 +127,11 @@ static void step_ready(struct kith_request *r)
 bool kith_wait_for_ready(struct kith_request *r)
 {
 	static const struct kith_wait_kind kind = {.step = step_ready};
+	const kith_us until = r->c != NULL ? r->s->host.directory->early_until : 0;
 
 	r->was_held = !r->was_held && !kith_is_ready(r->s->host.directory);
 	if (r->was_held)
-		kith_wait(r, &kind, KITH_RPC_READY_WAIT);
+		kith_wait(r, &kind, kith_us_max(KITH_RPC_READY_WAIT, until - r->t.now));
 	return r->was_held;
 }
 

@@ -157,6 +157,21 @@ static void no_other_answer_comes_early(void **state)
 	http_is(&w, "GET /kith/v1/ready", 503);
 }
 
+static void a_command_waits_longer_after_an_early_answer(void **state)
+{
+	struct kith_rpc_conn *conn = rpc_connect(&w.rpc, KITH_RPC_TCP);
+
+	(void)state;
+	read_ahead();
+	http_is(&w, "GET /v1/health/service/db", 200);
+	rpc_ask(&w.rpc, conn, "kith.services", 1, "{'name':'db'}");
+	http_run(&w, 3 * KITH_SECOND);
+	w.rpc.directory.unready[0] = '\0';
+	http_run(&w, 0);
+	(void)rpc_take(&w.rpc, conn);
+	rpc_holds(rpc_take(&w.rpc, conn), "5432");
+}
+
 static void an_early_index_blocks(void **state)
 {
 	static const char *const paths[] = {"/v1/health/service/db?wait=9s",
@@ -183,6 +198,7 @@ int main(void)
 		TEST(lookups_fail_and_name_the_cause),
 		TEST(one_service_is_answered_once_it_is_checked),
 		TEST(no_other_answer_comes_early),
+		TEST(a_command_waits_longer_after_an_early_answer),
 		TEST(an_early_index_blocks),
 		TEST(calls_about_this_host_work),
 		TEST(waiting_requests_are_answered_when_the_host_is_ready),

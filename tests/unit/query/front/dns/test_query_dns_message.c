@@ -90,6 +90,27 @@ static void a_query_waits_briefly_for_its_checks(void **state)
 	assert_string_equal(dns_world_told(&w, "web.service.consul", DNS_A), "SERVFAIL:");
 }
 
+static bool waits(const char *name)
+{
+	const struct dns_query q = dns_query_edns(name, DNS_A, 1232, 0);
+
+	return kith_dns_awaits_tests(w.dns, w.t, (struct kith_bytes){q.p, q.len});
+}
+
+/* A proxy that a script starts after the first answer exits if one of its names fails. */
+static void other_names_wait_after_an_early_answer(void **state)
+{
+	(void)state;
+	read_ahead(KITH_EXPEDITED_ALL);
+	assert_false(waits("web.query.consul"));
+	assert_false(waits("web.service.consul"));
+	assert_true(waits("web.query.consul"));
+	assert_true(waits("web.service.dc1.consul"));
+	assert_false(waits("six.service.consul")); /* getaddrinfo waits for both families */
+	w.t.now += 4 * KITH_SECOND;
+	assert_false(waits("web.query.consul"));
+}
+
 static void edns_is_answered_in_kind(void **state)
 {
 	struct dns_query q = dns_query_edns("six.service.consul", DNS_A, 4096, 0);
@@ -403,6 +424,7 @@ int main(void)
 		TEST(not_even_no_is_said_before_the_host_is_ready),
 		TEST(an_early_answer_has_records_and_needs_one_name),
 		TEST(a_query_waits_briefly_for_its_checks),
+		TEST(other_names_wait_after_an_early_answer),
 		TEST(edns_is_answered_in_kind),
 		TEST(what_is_no_question_is_not_taken_for_one),
 		TEST(long_queries_are_refused),
