@@ -67,7 +67,7 @@ def a_shutdown_ends_the_initial_status_of_a_server(d):
     d.restart()
     d.kith("reload")
     put(d, "agent/service/register", Name="leader", Port=1, Tags=["keeps-its-check"])
-    assert [checks(d, name)[0] for name in (*servers, "fixed", "job")] == 4 * ["critical"] + ["passing"]
+    assert [checks(d, name)[0] for name in (*servers, "fixed", "job")] == 3 * ["critical"] + 2 * ["passing"]
     put(d, "agent/service/register", Name="silent", Port=1, Check=ttl)
     d.kith("check", "warned", "pass")
     d.restart()

@@ -129,9 +129,11 @@ struct kith_check_stored {
 	const char *note; /* of a TTL check that reported a problem or expired; else NULL */
 	bool needs_pass;
 	bool is_of_server; /* and not of a job, which may report rarely */
+	bool is_of_this_boot;
 };
 /* Restores a state that is still believed. A TTL check's problem is restored at any time, unless the
- * initial health is worse. Otherwise a server's TTL check needs a new report or registration. */
+ * initial health is worse. After a reboot, a registered server's TTL check needs a new report or
+ * registration. */
 void kith_checks_resume(struct kith_checks *c, kith_us now, const char *service,
 			const struct kith_check_stored *s);
 

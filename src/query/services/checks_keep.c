@@ -48,10 +48,12 @@ static void restore(struct kith_checks *c, struct entry *e, kith_us now,
 		!s->needs_pass && s->believed > now &&
 		s->believed - now <= kith_us_add(interval_of(e), KITH_CHECKS_BELIEVED);
 
-	/* The initial health bridges the start of a server, which may not have started this time.
-	 */
+	/* The initial health bridges the start of a server, which may not have started in this
+	 * boot. No registration would give a configured check that health back. */
 	e->has_lapsed = !is_believed && is_ttl(e) && s->is_of_server &&
-			(e->shown.health != KITH_SERVICE_CRITICAL || s->needs_pass);
+			!e->shown.check.is_configured &&
+			(s->needs_pass ||
+			 (!s->is_of_this_boot && e->shown.health != KITH_SERVICE_CRITICAL));
 	if (e->has_lapsed) {
 		e->shown.health = KITH_SERVICE_CRITICAL;
 		e->shown.needs_pass = true;

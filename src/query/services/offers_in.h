@@ -160,6 +160,9 @@ void kith_session_write(const struct kith_offers *o, const struct kith_definitio
 			struct kith_writer *w);
 /* Reads them into `d`. Returns false if the client has exited, or the machine has rebooted. */
 bool kith_session_read(const struct kith_offers *o, struct kith_value entry, struct kith_definition *d);
+/* Writes the keys by which kith_boot_is_current() recognises an entry of this boot. */
+void kith_boot_write(const struct kith_offers *o, struct kith_writer *w);
+bool kith_boot_is_current(const struct kith_machine *machine, struct kith_value entry);
 /* Registers or queues a restored service until its client returns. The errors of kith_offers_put(). */
 KITH_MUST_USE int kith_session_await(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 				     bool is_queued);

@@ -61,6 +61,8 @@ static void write_found(const struct kith_offers *o, const char *service, struct
 		kith_write_key_u64(w, "believed_us", o->is_shutting_down ? 0 : (uint64_t)known->believed);
 		if (known->needs_pass)
 			kith_write_key_bool(w, "needs_pass", true);
+		if (known->check.kind == KITH_CHECK_TTL && !o->is_shutting_down)
+			kith_boot_write(o, w);
 		if (known->is_suspended)
 			kith_write_key_u64(w, "stopped_us", (uint64_t)o->machine.uptime_us);
 		if (has_ttl_problem(known)) {
@@ -320,6 +322,7 @@ static void restore_found(struct kith_offers *o, kith_us now, const char *servic
 		    !kith_value_health(kith_value_get(item, "health"), &s.health) ||
 		    !kith_value_u64(kith_value_get(item, "believed_us"), &believed) || believed > INT64_MAX)
 			continue;
+		s.is_of_this_boot = kith_boot_is_current(&o->machine, item);
 		s.believed = add_downtime(item, now, (kith_us)believed);
 		s.believed = believed_until(o, now, service, id, s.believed);
 		(void)kith_value_bool(kith_value_get(item, "needs_pass"), &s.needs_pass);

@@ -74,13 +74,18 @@ void kith_session_write(const struct kith_offers *o, const struct kith_definitio
 		kith_write_key_bool(w, "plain_drain", true);
 	if (offer->is_stopping)
 		kith_write_key_bool(w, "stopping", true);
+	kith_boot_write(o, w);
+}
+
+void kith_boot_write(const struct kith_offers *o, struct kith_writer *w)
+{
 	kith_write_key_u64(w, "uptime_us", (uint64_t)o->machine.uptime_us);
 	kith_write_key_u64(w, "unix_ms", (uint64_t)o->machine.unix_ms);
 }
 
 /* The kernel's boot id is hidden from the systemd unit, so the clocks decide: an entry is from an
  * earlier boot if the uptime has gone back, or if the entry is older than the uptime. */
-static bool is_of_this_boot(const struct kith_machine *machine, struct kith_value entry)
+bool kith_boot_is_current(const struct kith_machine *machine, struct kith_value entry)
 {
 	const uint64_t uptime_us = (uint64_t)machine->uptime_us,
 		       unix_ms = (uint64_t)machine->unix_ms;
@@ -107,7 +112,7 @@ bool kith_session_read(const struct kith_offers *o, struct kith_value entry,
 	/* For the queue; a holder's stop is restored with its drain. */
 	(void)kith_value_bool(kith_value_get(entry, "stopping"), &d->is_stopping);
 	(void)kith_value_u64(kith_value_get(entry, "uptime_us"), &then_us);
-	return is_of_this_boot(&o->machine, entry) &&
+	return kith_boot_is_current(&o->machine, entry) &&
 	       may_return(o, d, (uint64_t)o->machine.uptime_us - then_us < ENTRY_LIFE);
 }
 

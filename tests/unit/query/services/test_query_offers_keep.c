@@ -85,6 +85,32 @@ static void an_initial_health_is_no_result_after_a_reboot(void **state)
 	assert_unchecked("a");
 }
 
+static void only_a_reboot_ends_the_initial_health(void **state)
+{
+	struct kith_definition a = checked("a", "x");
+	const kith_us day_us = 86400 * KITH_SECOND;
+	char about[KITH_SERVICE_ID_MAX + 1];
+
+	(void)state;
+	a.checks[0].interval_ms = 60000;
+	a.checks[0].initial = KITH_SERVICE_PASSING;
+	assert_int_equal(kith_offers_put(offers, now, &a, KITH_OFFER_REGISTERED, NULL), 0);
+	say(now, "x", KITH_SERVICE_PASSING);
+	set_clocks(now, 0);
+	keep();
+	for (int64_t days = 1; days <= 2; days++) { /* on the wall clock; the uptime gains one */
+		restart();
+		set_clocks(now + day_us, days * 86400);
+		assert_int_equal(kith_offers_restore(
+					 offers, now + day_us,
+					 (struct kith_bytes){entries[0].p, entries[0].len}, about),
+				 0);
+		assert_int_equal(kith_checks_find(kith_offers_checks(offers), "x")->health,
+				 days == 1 ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL);
+	}
+	kith_buf_fini(&entries[0]);
+}
+
 static void results_of_older_releases_are_restored(void **state)
 {
 	/* {"id": "a", "found": [{"id": "x", "health": "warning", "believed_us": 3600000000}]} */
@@ -452,6 +478,7 @@ int main(void)
 		TEST(time_without_room_does_not_deregister),
 		TEST(results_of_older_releases_are_restored),
 		TEST(a_reported_failure_outlives_a_reboot),
+		TEST(only_a_reboot_ends_the_initial_health),
 		TEST(an_initial_health_is_no_result_after_a_reboot),
 		TEST(an_initial_health_is_no_result_in_a_session),
 		TEST(heartbeats_are_stored_once_a_minute),
