@@ -103,11 +103,12 @@ is_down() { ! on "$1" 'pgrep -x kithd'; }
 example() { need "$host: $(printf %s "$2" | tr -s '\n ' ' ')" on "$host" "$2"; }
 examples() { python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/$1" "$2"; }
 
-# spared HOST NAME SCRIPT PATTERN: after the script has written $conf, an upgrade leaves kithd running.
+# spared HOST NAME SCRIPT PATTERN [STATUS]: once the script has written $conf, an upgrade spares kithd.
 spared() {
 	check "$1: an upgrade spares kithd with $2" on "$1" "
 		before=\$(pgrep -x kithd); conf=/etc/kith/conf.d/x.conf; $3
-		not kith/install 2>log; rm \$conf; cat log; grep '$4' log; test \$before = \$(pgrep -x kithd)"
+		status=0; kith/install 2>log || status=\$?; rm \$conf; cat log
+		test \$status = ${5:-1}; grep '$4' log; test \$before = \$(pgrep -x kithd)"
 }
 
 power_on systemd
@@ -160,7 +161,7 @@ for host in systemd openrc; do
 		printf "[who]\nrun = query:who=hostname\n" >/etc/kith/handlers.conf; service kith-handle start'
 	check "$host: an admission changes its zone" on admin "kith admit $host --ssh ops@$host --zone z --reissue"
 	spared $host "a broken configuration" 'echo broken >$conf' 'nothing changed'
-	spared $host "a new address" 'printf "[network]\nlisten = 192.0.2.77\n" >$conf' 'network.listen'
+	spared $host "a new address" 'printf "[network]\nlisten = 192.0.2.77\n" >$conf' 'network.listen' 0
 	[ $host = openrc ] || spared $host "an unreadable file" 'install -m 600 /dev/null $conf' 'Permission denied'
 	check "$host: an upgrade spares the handlers with a broken file" on $host '
 		cp /etc/kith/handlers.conf .; echo "[x" >>/etc/kith/handlers.conf
