@@ -21,4 +21,5 @@ check "the seeds after those of tests/sim/swarm.sh hold" "$sim" swarm --clear --
 check "a swarm in which the wait for a lost event outlasts 60 periods" \
 	"$sim" swarm --clear --same-key --one-link --seed 11164
 check "a swarm in which a restarting member is far beyond its zone" "$sim" swarm --clear --seed 7151329
+check "a swarm in which a suspect signs one number twice" "$sim" swarm --clear --seed 8203027
 done_testing

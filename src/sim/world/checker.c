@@ -466,7 +466,7 @@ void checker_member(struct checker *k, uint32_t host, uint32_t who, const struct
 		p->told = p->status = (uint8_t)m->status;
 		return;
 	}
-	if (c != 0 || h->is_full || p->status != m->status || !was_listed) {
+	if (c != 0 || h->is_full || p->status != m->status || p->wants != 0 || !was_listed) {
 		digest = ledger_digest(m);
 		if (!k->hosts[who].is_insider)
 			check_record(k, host, who, m, digest);
