@@ -83,7 +83,7 @@ struct kith_directory {
 	const void *wants_ctx;
 	const struct kith_node *node;   /* borrowed */
 	struct kith_node *early_node;   /* the same, or NULL for no early answers (early.h) */
-	kith_us early_until; /* a script may take one for readiness, so other lookups wait so long */
+	kith_us early_until; /* after an early answer, other lookups wait for readiness until then */
 	const struct kith_alloc *alloc; /* borrowed */
 	struct {                        /* owned; see directory_in.h */
 		struct kith_ranked *offers, *by_id, *by_name, *by_address;

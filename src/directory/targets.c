@@ -75,7 +75,7 @@ void kith_target_note(struct kith_directory *d, const struct kith_offer *o, kith
 	kith_listed_offer_find(entry_of(o->member), o->service.key)->named_until = t->targets.until;
 }
 
-/* Later builds with that version number have given the name, if they have stored `until`. */
+/* Only a build after release 1.4.0 stores `until`, and its clients already have the name. */
 void kith_targets_defer(struct kith_directory *d, kith_us now)
 {
 	if (d->families.targets.until == 0)
