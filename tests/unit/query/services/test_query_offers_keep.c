@@ -111,6 +111,29 @@ static void only_a_reboot_ends_the_initial_health(void **state)
 	kith_buf_fini(&entries[0]);
 }
 
+/* The result was stored at an uptime of 10,000 s, with the wall clock at 0. */
+static void a_ttl_result_of_release_1_5_names_its_boot(void **state)
+{
+	static const char entry[] =
+		"\205\244name\243web\242id\241a\244port\1\246checks\221\204\242id\241x"
+		"\244kind\243ttl\253interval_ms\315\352\140\247initial\247passing"
+		"\245found\221\205\242id\241x\246health\247passing"
+		"\253believed_us\317\0\0\0\2\133\62\362\0"
+		"\251uptime_us\317\0\0\0\2\124\13\344\0\247unix_ms\0";
+	const struct kith_bytes bytes = {(const uint8_t *)entry, sizeof(entry) - 1};
+	const kith_us uptime_us = 20000 * KITH_SECOND;
+	char about[KITH_SERVICE_ID_MAX + 1];
+
+	(void)state;
+	for (int has_rebooted = 0; has_rebooted <= 1; has_rebooted++) {
+		restart();
+		set_clocks(uptime_us, has_rebooted ? 90000 : 10000);
+		assert_int_equal(kith_offers_restore(offers, uptime_us, bytes, about), 0);
+		assert_int_equal(kith_checks_find(kith_offers_checks(offers), "x")->health,
+				 has_rebooted ? KITH_SERVICE_CRITICAL : KITH_SERVICE_PASSING);
+	}
+}
+
 static void results_of_older_releases_are_restored(void **state)
 {
 	/* {"id": "a", "found": [{"id": "x", "health": "warning", "believed_us": 3600000000}]} */
@@ -476,6 +499,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(time_without_room_does_not_deregister),
+		TEST(a_ttl_result_of_release_1_5_names_its_boot),
 		TEST(results_of_older_releases_are_restored),
 		TEST(a_reported_failure_outlives_a_reboot),
 		TEST(only_a_reboot_ends_the_initial_health),
