@@ -161,7 +161,8 @@ for host in systemd openrc; do
 		printf "[who]\nrun = query:who=hostname\n" >/etc/kith/handlers.conf; service kith-handle start'
 	check "$host: an admission changes its zone" on admin "kith admit $host --ssh ops@$host --zone z --reissue"
 	spared $host "a broken configuration" 'echo broken >$conf' 'nothing changed'
-	spared $host "a new address" 'printf "[network]\nlisten = 192.0.2.77\n" >$conf' 'network.listen' 0
+	spared $host "a wrong address" 'printf "[network]\nlisten = 192.0.2.77\n" >$conf' 'network.listen'
+	spared $host "a new port" 'printf "[network]\nlisten = 0.0.0.0:5494\n" >$conf' 'not restarted' 0
 	[ $host = openrc ] || spared $host "an unreadable file" 'install -m 600 /dev/null $conf' 'Permission denied'
 	check "$host: an upgrade spares the handlers with a broken file" on $host '
 		cp /etc/kith/handlers.conf .; echo "[x" >>/etc/kith/handlers.conf
