@@ -291,8 +291,10 @@ def a_check_keeps_its_state_while_kithd_stands_still(stack):
     with socket.create_server(("127.0.0.1", 0), backlog=0) as full:
         stack.enter_context(socket.create_connection(full.getsockname()))
         port = full.getsockname()[1]
-        subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", f"-DPORT={port}",
-                        "-o", "stopper.so", "-xc", "-"], input=STOPPER_C, text=True, check=True)
+        # libtool's wrapper loads the library too, and its shell may have another libc than kithd.
+        subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", "-nostdlib",
+                        f"-DPORT={port}", "-o", "stopper.so", "-xc", "-"],
+                       input=STOPPER_C, text=True, check=True)
         kithd.restart(LD_PRELOAD=os.path.abspath("stopper.so"))
         # kithd may stop before it answers.
         register = Process([f"{BUILD}/kith", "-qs", "paused/kithd.sock", "register", "web",
