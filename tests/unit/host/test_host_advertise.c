@@ -399,8 +399,8 @@ static bool follows(const struct kith_advertised *before, const struct kith_adve
 	for (size_t i = 0; i < after->count; i++) {
 		const struct kith_route *r = find(&after->addrs[i]);
 
-		REQUIRE(r != NULL && !r->is_unusable);
-		REQUIRE(!is_dual_stack || r->interface == w.cluster_card);
+		REQUIRE(r != NULL && !r->is_unusable &&
+			(!is_dual_stack || r->interface == w.cluster_card));
 	}
 	return true;
 }
