@@ -20,7 +20,8 @@ use_release() { # COMMIT
 }
 
 use_release c3f4bc84
-python3 -B "$lab/long_upgrade_clients.py" client_first ipv4_web_client_first ipv4_web_client_last || status=1
+python3 -B "$lab/long_upgrade_clients.py" client_first ipv4_web_client_first ipv4_web_client_last \
+	named_web_client_first || status=1
 use_release 93c9a7f5
 python3 -B "$lab/long_upgrade_clients.py" client_first client_last ipv4_etcd || status=1
 

@@ -77,7 +77,7 @@ class Cluster(Workspace):
         self.wait_rounds(host, ROUNDS)
         require(self.lab.all_see_all, "all see all")
 
-    def start(self, etcd_address, web_address):
+    def start(self, etcd_address, web_address, web_flags):
         programs.KITHD = OLD
         self.lab.admit(self.lab.hosts)
         self.lab.start(self.lab.hosts)
@@ -87,7 +87,8 @@ class Cluster(Workspace):
         for port, (service, hosts) in enumerate(self.services.items(), 8080):
             for host in hosts:
                 WebServer(host, web_address, port, self.certificates.files(host))
-                command(host, "register", f"{service}:{port}")
+                flags = web_flags.format(name=member_name(host)).split()
+                command(host, "register", f"{service}:{port}", *flags)
         self.etcd = etcd.Etcd(self, self.servers, etcd_address, self.certificates)
         self.etcd.register()
         self.settle(self.client)
@@ -132,11 +133,11 @@ class Cluster(Workspace):
         self.settle(host)
 
 
-def upgrade(lab, hosts, etcd_address="::", web_address="::"):
+def upgrade(lab, hosts, etcd_address="::", web_address="::", web_flags=""):
     need("etcd", "etcdctl", "haproxy", "nginx", "unbound", "dig", "jq", "openssl")
     isolate()
     with Cluster(lab) as cluster:
-        cluster.start(etcd_address, web_address)
+        cluster.start(etcd_address, web_address, web_flags)
         cluster.start_clients()
         for host in hosts:
             cluster.upgrade(host)
@@ -171,5 +172,11 @@ def ipv4_web_client_last(lab):
     upgrade(lab, lab.hosts[::-1], web_address="0.0.0.0")
 
 
-STORIES = client_first, client_last, ipv4_etcd, ipv4_web_client_first, ipv4_web_client_last
+def named_web_client_first(lab):
+    """Each target changes at its server's upgrade, while the clients' kithd keeps answering."""
+    upgrade(lab, lab.hosts, web_flags="--addr {name}")
+
+
+STORIES = (client_first, client_last, ipv4_etcd, ipv4_web_client_first, ipv4_web_client_last,
+           named_web_client_first)
 run(*(scene([story], hosts=4, cluster=False) for story in STORIES))
