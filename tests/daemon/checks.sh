@@ -9,8 +9,7 @@ needs_tools "health checks run" pgrep
 
 : "${tmp:?}" "${ended:=}" "${top_builddir:?}"
 
-KITH_CHECK=$top_builddir/kith-check
-export KITH_CHECK
+unset KITH_CHECK # kithd must find the program in its build directory
 server_pid=
 at_end_of_checks() {
 	[ -z "$server_pid" ] || kill -9 "$server_pid" 2>/dev/null
@@ -129,7 +128,7 @@ claim_exit "commands run only where that is allowed" 78 'x.conf:2: service.x: ch
 helper_of() { pgrep -P "$(pid "$1")" -x kith-check; }
 helper_is_new() { [ -n "$(helper_of a)" ] && [ "$(helper_of a)" != "$1" ]; }
 helper=
-if [ -x "$KITH_CHECK" ]; then
+if [ -x "$top_builddir/kith-check" ]; then
 	ask a register web --port 80 --check-http "http://localhost:$port/health" --check-interval 200ms \
 		--check-failures 2 >/dev/null 2>&1
 	check "a URL that is answered with 200" comes b passing web

@@ -170,7 +170,8 @@ static bool is_near(const char *own_end, const char *other_end, char path[PATH_M
 	return access(path, X_OK) == 0;
 }
 
-/* An installation may have been moved, and another version may be at the configured path. */
+/* An installation may have been moved, and another version may be at the configured path. In a build
+ * directory, kithd is libtool's script for the program in .libs. */
 static const char *program(void)
 {
 	static char path[PATH_MAX];
@@ -178,7 +179,8 @@ static const char *program(void)
 
 	if (named != NULL && *named != '\0')
 		return named;
-	if (is_near("/sbin", "/libexec/kith/kith-check", path) || is_near("", "/kith-check", path))
+	if (is_near("/sbin", "/libexec/kith/kith-check", path) || is_near("", "/kith-check", path) ||
+	    is_near("/.libs", "/kith-check", path))
 		return path;
 	return KITH_CHECK_PROGRAM;
 }
