@@ -4,7 +4,13 @@
 # kith wait counts the peers that DNS lists, unless an authority has given their label to a zone.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
-: "${tmp:?}" "${kith:?}" "${own_ip:?}"
+: "${tmp:?}" "${kith:?}" "${kithd:?}" "${own_ip:?}"
+
+if "$kithd" -VV | grep -q '^no DNS'; then
+	skip "kith wait counts the peers that DNS lists" "by design: this kithd is built without DNS"
+	done_testing
+	exit
+fi
 
 umask 077
 enter() { start "$1" -o "cluster.seed=$(addr a)" && ask "$1" -q wait ready --for 20s; }
