@@ -5,12 +5,13 @@
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 
-from harness import Process, finish, run_cases, skip_all, until
+from harness import Process, Skip, finish, run_cases, skip_all, until
 from interop import BUILD, Daemon
 
 
@@ -33,6 +34,8 @@ def configure(d, service, *lines, code=0):
 
 
 def a_process_check_does_not_find_itself(d):
+    if not shutil.which("pgrep"):
+        raise Skip("pgrep is missing (Debian: procps)")
     mark = f"shop-{os.getpid()}.jar"
     program = Process([sys.executable, "-c", "import signal; signal.pause()", mark])
     try:
