@@ -13,6 +13,7 @@ from networks.wiring import Machine, Router
 
 ROUNDS_BEFORE = 6  # for a release that tests ports without a lookup
 ROUNDS_BETWEEN = 10  # for the tests that the first lookups cause, and for the proxies to follow them
+ETCD_REPEATS = 6  # these outlast 1.4.0's doubling waits between the tests of a closed port
 
 
 def reaches(setup, family):
@@ -22,7 +23,7 @@ def reaches(setup, family):
         return False
 
 
-def try_clients(setup, names):
+def try_clients(setup, row):
     failures = {}
 
     def attempt(key, *steps):
@@ -32,13 +33,19 @@ def try_clients(setup, names):
         except Failed as failure:
             failures[key] = str(failure)
 
-    clients = {name: CLIENTS[name](setup, name) for name in names}
+    clients = {name: CLIENTS[name](setup, name) for name in row.clients}
     setup.wait_rounds(ROUNDS_BEFORE)
     for name, client in clients.items():
         attempt(f"{name}:first", client.start, client.request)
     setup.wait_rounds(ROUNDS_BETWEEN)
     for name, client in clients.items():
         attempt(f"{name}:later", client.request)
+    # etcd opens its ports late, so an expected failure may begin only at their next test.
+    for _ in range(ETCD_REPEATS):
+        if "etcd" not in row.may_fail or "etcd:later" in failures:
+            break
+        setup.wait_rounds(ROUNDS_BETWEEN)
+        attempt("etcd:later", clients["etcd"].request)
     return failures
 
 
@@ -51,6 +58,6 @@ def try_row(row, build, compiled):
             row.build(setup)
             families = "".join(family for family in "46" if reaches(setup, family))
             assert families == row.families, f"the wiring carries the families '{families}'"
-            return try_clients(setup, row.clients)
+            return try_clients(setup, row)
         finally:
             assert not lab.casualties(), lab.casualties()
