@@ -212,16 +212,24 @@ def clients_may_all_connect_before_they_ask(h):
 
 
 def every_connection_gets_an_answer(h):
-    with contextlib.ExitStack() as stack:
-        clients, before = [], h.counter("forwarded")
-        for _ in range(1100):
-            clients.append(stack.enter_context(tcp()))
-            clients[-1].sendall(framed(query("held.many.example")))
-        until(lambda: h.counter("forwarded") == before + 1100)
-        assert rcode(ask_tcp(query(WEB))) == rcode(ask_tcp(query("host.example"))) == 0
-        h.configure()  # a reload may remove the server of a pending query
-        h.upstream.release()
-        assert {rcode(receive(client)) for client in clients} == {0, SERVFAIL}
+    def is_in_time():
+        """Returns False if the clients took so long that kithd gave up waiting for the server."""
+        h.configure(UPSTREAM)
+        with contextlib.ExitStack() as stack:
+            clients, before, expired = [], h.counter("forwarded"), h.counter("forward_failed")
+            for _ in range(1100):
+                clients.append(stack.enter_context(tcp()))
+                clients[-1].sendall(framed(query("held.many.example")))
+            until(lambda: h.counter("forwarded") == before + 1100)
+            assert rcode(ask_tcp(query(WEB))) == rcode(ask_tcp(query("host.example"))) == 0
+            h.configure()  # a reload may remove the server of a pending query
+            until(lambda: h.upstream.release() or h.counter("forward_pending") == 0)
+            codes = {rcode(receive(client)) for client in clients}
+        has_expired = h.counter("forward_failed") > expired
+        assert codes == {0, SERVFAIL} or (codes == {SERVFAIL} and has_expired), codes
+        return 0 in codes
+
+    until(is_in_time)
     assert rcode(ask(query("host.example"))) == REFUSED
 
 
