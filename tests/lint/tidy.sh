@@ -134,7 +134,9 @@ silent() { # NAME LIST RULE
 }
 
 check "there are sources to look at" test -s "$tmp/c" -a -s "$tmp/marked"
-silent "no file is over $file_lines_max lines" "$tmp/c" long_files
+# A public header is read as a manual, so it must have room for its explanations.
+grep -v '^include/' "$tmp/c" >"$tmp/private"
+silent "no file but a public header is over $file_lines_max lines" "$tmp/private" long_files
 silent "no function is over $function_lines_max lines" "$tmp/c" long_functions
 silent "no line is over $columns_max columns" "$tmp/c" long_lines
 silent "no banned call" "$tmp/c" banned_calls
