@@ -37,8 +37,7 @@ KITH_MUST_USE bool kith_rows_add_batch(struct kith_rows *rows, struct kith_value
 void kith_rows_free(struct kith_rows *rows);
 
 /* Both functions empty `rows`, and return a copy with one reference, or NULL without memory. The
- * first keeps their order. The second applies them to `last`, which may be NULL, in kithd's order.
- */
+ * first keeps their order. The second applies them to `last`, which may be NULL, in kithd's order. */
 struct kith_copy *kith_copy_new(struct kith_rows *rows, bool is_members);
 struct kith_copy *kith_copy_next(const struct kith_copy *last, struct kith_rows *rows,
 				 bool is_members);

@@ -25,8 +25,7 @@ enum kith_temporary kith_exchange_temporary(const struct kith_exchange *x, int r
 /* Returns true if kithd closed the connection before it had read the request. */
 bool kith_exchange_is_unread(const struct kith_exchange *x);
 /* Decides on a request that is safe to repeat. If kithd restarts and time remains, this pauses and
- * returns true. *has_seen_stop starts as false, so that a kithd that is simply down costs no time.
- */
+ * returns true. *has_seen_stop starts as false, so that a kithd that is simply down costs no time. */
 bool kith_await_restart(enum kith_temporary cause, bool *has_seen_stop, int64_t deadline_ms);
 
 #endif

@@ -5,8 +5,7 @@
 
 #include "client/copy.h"
 
-/* With more topics, a new one replaces the least recently used that the program never waited for.
- */
+/* With more topics, a new one replaces the least recently used that the program never waited for. */
 enum { KITH_TOPICS_CACHED = 1024 };
 
 enum kith_topic_kind {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Collects the history's entries in memory. The saver's thread writes them and runs the searches.
- */
+/* Collects the history's entries in memory. The saver's thread writes them and runs the searches. */
 #ifndef KITH_DAEMON_JOURNAL_H
 #define KITH_DAEMON_JOURNAL_H
 

@@ -51,8 +51,7 @@ KITH_MUST_USE enum kith_file_result kith_stored_end_read(struct kith_daemon *d,
 							 enum kith_file_result result,
 							 struct kith_report *found,
 							 struct kith_report *why);
-/* Reports the end of a write, and updates the file's *is_failing. `error` is NULL after a success.
- */
+/* Reports the end of a write, and updates the file's *is_failing. `error` is NULL after a success. */
 void kith_stored_report(struct kith_daemon *d, const char *name, bool *is_failing,
 			const char *error);
 

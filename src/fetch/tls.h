@@ -12,8 +12,7 @@
 #include "fetch/compat.h"
 #include "fetch/request.h"
 
-/* Loads the trusted certificates, unless they are current. Returns NULL, or the file that failed.
- */
+/* Loads the trusted certificates, unless they are current. Returns NULL, or the file that failed. */
 const char *kith_tls_refresh_trust(int64_t now_ms);
 /* The request must outlive the handle. Returns false if libcurl refuses a setting. */
 bool kith_tls_configure(CURL *easy, const struct kith_fetch_request *request);

@@ -27,8 +27,8 @@ struct kith_plan_input {
 	const char *name; /* the requested one, or NULL */
 	bool is_forced, is_running;
 	bool is_unattended; /* every start offers the file, so no operator has just chosen it */
-	bool may_rename; /* an embedded member that opens may change its name to fit a later ticket
-			  */
+	/* An embedded member that opens may change its name to fit a later ticket. */
+	bool may_rename;
 	bool is_revoked, is_copy, is_damaged;
 };
 

@@ -21,9 +21,9 @@ struct kith_enrolment {
 	struct kith_machine_marks recorded;
 	struct kith_plan plan;
 	bool changes_file, changes_keys_or_seeds;
-	bool completes; /* the file stays, but an interrupted change or the first host's mark is due
-			 */
-	char why[256];	/* the reason why the host gets no certificate, or "" if none is needed */
+	/* The file stays, but an interrupted change or the first host's mark is due. */
+	bool completes;
+	char why[256]; /* the reason why the host gets no certificate, or "" if none is needed */
 	char former[KITH_PATH_MAX + 48]; /* the directory of a replaced identity, or "" */
 };
 

@@ -20,8 +20,7 @@ bool kith_identity_is_of_ticket(const struct kith_idfile *id);
 bool kith_identity_verify(const struct kith_idfile *id, char *why, size_t why_size);
 /* Returns whether a revocation or a narrower scope in the snapshot would stop that node. */
 bool kith_identity_is_revoked(const struct kith_idfile *id, const struct kith_state *state);
-/* Records the machine on which a ticket's host starts. A failure costs only the notice of a copy.
- */
+/* Records the machine on which a ticket's host starts. A failure costs only the notice of a copy. */
 void kith_identity_note_machine(const struct kith_idfile *id, const struct kith_state *state);
 /* Reads the last epoch. KITH_FILE_ABSENT means a first start and is no failure. Damage to one of
  * the two copies goes to `hints`. */

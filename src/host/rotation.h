@@ -28,8 +28,7 @@ struct kith_rotation_store {
 /* Loads the file, after the snapshot. After KITH_FILE_BAD the node can still start. */
 enum kith_file_result kith_rotation_store_restore(struct kith_rotation_store *s,
 						  struct kith_report *r);
-/* Starts a write if one is due. Call it in each turn of the loop; `path` names the identity file.
- */
+/* Starts a write if one is due. Call it in each turn of the loop; `path` names the identity file. */
 void kith_rotation_store_turn(struct kith_rotation_store *s, const char *path);
 /* Call it after the saver has ended. */
 void kith_rotation_store_fini(struct kith_rotation_store *s);

@@ -20,8 +20,8 @@ struct kith_record_id {
 	uint8_t kind;			      /* member, service or suspicion */
 	uint8_t owner[KITH_RECORD_ID_PREFIX]; /* the start of its mid */
 	uint32_t epoch, seq;
-	uint8_t subject[KITH_RECORD_ID_PREFIX]; /* a service's key, or the start of a target's mid
-						 */
+	/* A service's key, or the start of a target's mid. */
+	uint8_t subject[KITH_RECORD_ID_PREFIX];
 	uint32_t target_seq;
 	uint8_t suspicion_kind;
 };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* cli/admission/rotation_report.h: prints the result of kith key rotate, and what it leaves open.
- */
+/* cli/admission/rotation_report.h: prints the result of kith key rotate, and what it leaves open. */
 #ifndef KITH_CLI_ROTATION_REPORT_H
 #define KITH_CLI_ROTATION_REPORT_H
 

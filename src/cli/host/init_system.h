@@ -19,8 +19,7 @@ const struct kith_init_system *kith_init_system(void);
 bool kith_init_system_runs(void);
 /* Returns the command that starts the addressed member. No init system knows a user's own. */
 const char *kith_init_system_start(const struct kith_cli *c);
-/* Follows a printed hint that names systemd's commands with their equivalents for a user's member.
- */
+/* Follows a printed hint that names systemd's commands with their equivalents for a user's member. */
 void kith_init_system_amend(const struct kith_cli *c, FILE *out, int indent, const char *hint);
 /* Returns true if kith-renew.timer is installed under a running systemd. */
 bool kith_init_system_renews(void);

@@ -12,8 +12,8 @@ struct kith_signal {
 	int number;
 	pid_t sender;
 	bool is_from_terminal;
-	bool is_for_group; /* kith's whole process group has received it; see kith_child_classify()
-			    */
+	/* kith's whole process group has received it; see kith_child_classify(). */
+	bool is_for_group;
 };
 
 /* Fills the set with the signals that can be passed to another process. */

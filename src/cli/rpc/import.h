@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* cli/rpc/import.h: `kith register --file` reads Consul's definition files, and kithd parses them.
- */
+/* cli/rpc/import.h: `kith register --file` reads Consul's definition files, and kithd parses them. */
 #ifndef KITH_CLI_IMPORT_H
 #define KITH_CLI_IMPORT_H
 

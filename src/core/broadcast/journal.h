@@ -58,8 +58,7 @@ struct kith_event_log *kith_journal_find(const struct kith_node *n, const struct
 /* Returns the certificate of a member, or the latest stored one of another origin; or NULL. */
 struct kith_cert_fact *kith_journal_certificate(const struct kith_node *n,
 						const struct kith_mid *origin);
-/* Returns whether members exchange this origin's events: it is listed, or its certificate is valid.
- */
+/* Returns whether members exchange this origin's events: it is listed, or its certificate is valid. */
 bool kith_journal_is_shared(const struct kith_node *n, const struct kith_cert_fact *origin);
 /* Returns whether the bounds allow a new log. */
 bool kith_journal_admits(const struct kith_node *n, const struct kith_mid *origin, uint32_t epoch);

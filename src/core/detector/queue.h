@@ -3,10 +3,10 @@
  * core/detector/queue.h: the causes of probe rounds, and the rounds that wait to start.
  *
  *	kith_queue_round() -> the queue -> kith_queue_next(), as the budget allows ->
- *core/detector/probe.h
+ *		core/detector/probe.h
  *
  * A member waits for one round at most, that of its strongest cause. The members that programs use
- *come first.
+ * come first.
  */
 #ifndef KITH_CORE_QUEUE_H
 #define KITH_CORE_QUEUE_H

@@ -15,8 +15,7 @@ struct kith_rules {
 	/* Returns the time between two periodic probes. */
 	kith_us (*interval)(const struct kith_node *n);
 	enum kith_round_kind period_round;
-	/* For KITH_ROUND_CUSTOM: its steps, and the handler of a round that ended without an ack.
-	 */
+	/* For KITH_ROUND_CUSTOM: its steps, and the handler of a round that ended without an ack. */
 	const struct kith_round_step *custom_steps;
 	void (*custom_failed)(struct kith_node *n, const struct kith_round *r);
 	/* p answered a round that started at `begun`. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * core/detector/timeout.h: the waits of rounds and suspects (kith-protocol(7), Probe rounds,
- *Timeouts).
+ * Timeouts).
  *
  * A round takes its times from the path to its target (core/members/rtt.h). A suspect then has:
  *

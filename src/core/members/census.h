@@ -18,8 +18,8 @@ struct kith_life {
 	const char *name; /* borrowed */
 	enum kith_life_state state;
 	bool is_of_ticket;
-	uint64_t serial; /* of its certificate; a ticket's host signs that at its start, in unix ms
-			  */
+	/* The serial of its certificate; a ticket's host signs that at its start, in unix ms. */
+	uint64_t serial;
 	int64_t end_unix_ms;	     /* the last sign of a failed member */
 	struct kith_heap_node order; /* zeroed by the caller */
 };

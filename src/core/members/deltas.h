@@ -24,8 +24,7 @@ struct kith_deltas {
 	uint64_t total; /* changes so far; the ring holds the last `held` */
 };
 
-/* Records a change in a table of `table_size` entries. `service` is a key, or NULL for the member.
- */
+/* Records a change in a table of `table_size` entries. `service` is a key, or NULL for the member. */
 void kith_deltas_add(struct kith_deltas *d, const struct kith_alloc *alloc, uint32_t table_size,
 		     const struct kith_mid *mid, const uint8_t *service);
 /* Returns the change with this number, counted from 0, or NULL if the ring does not hold it. */

@@ -21,8 +21,8 @@ struct kith_border {
 	struct kith_mid watched;
 	uint64_t their_root, local_sum; /* at its last answer */
 	kith_us gap_us;			/* between two pings */
-	kith_us hurry_until;  /* a larger zone needs no watch, because a sync has just brought much
-			       */
+	/* A larger zone needs no watch, because a sync has just brought much. */
+	kith_us hurry_until;
 	uint16_t synced_zone; /* of that sync */
 	uint32_t pings;
 	bool is_asked; /* the last ping has no answer yet */

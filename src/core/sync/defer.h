@@ -32,8 +32,8 @@ struct kith_deferral {
 struct kith_deferrals {
 	bool has_fetched; /* a sync with a ready member is complete */
 	bool has_dialled_zone;
-	bool is_zone_ready; /* an established member of the own zone has answered, perhaps as busy
-			     */
+	/* An established member of the own zone has answered, perhaps as busy. */
+	bool is_zone_ready;
 	uint32_t credited_records;
 };
 

@@ -18,8 +18,7 @@ struct kith_peer;
 void kith_carrier_send(struct kith_node *n, const struct kith_fact *record, enum kith_lane lane);
 /* Sends the local records once, if the node signed them before it knew of far members. */
 void kith_carrier_introduce(struct kith_node *n);
-/* Backs up the record of another origin, if that is this node's task. Under loss it sends a copy.
- */
+/* Backs up the record of another origin, if that is this node's task. Under loss it sends a copy. */
 void kith_carrier_back_up(struct kith_node *n, const struct kith_fact *record, enum kith_lane lane,
 			  bool is_lossy);
 /* Does either for an event. `head` is the message that announces it. */

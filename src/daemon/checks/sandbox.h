@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* daemon/checks/sandbox.h: recognises a command that failed on the sandbox of kithd's systemd unit.
- */
+/* daemon/checks/sandbox.h: recognises a command that failed on the sandbox of kithd's systemd unit. */
 #ifndef KITH_DAEMON_SANDBOX_H
 #define KITH_DAEMON_SANDBOX_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Injects a fault into this daemon's gossip, in both directions. host->chaos is NULL without a
- *fault.
+ * fault.
  *
  *	        datagrams   streams
  *	loss    dropped     a read or write pauses as for a retransmission

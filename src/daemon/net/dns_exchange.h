@@ -22,8 +22,8 @@ struct kith_dns_request {
 	struct kith_addr server;
 	bool is_tcp;
 	double timeout_s;
-	size_t *repeat_sockets; /* counts the sockets of repeats in all that share a limit; or NULL
-				 */
+	/* Counts the sockets of repeats in all that share a limit; or NULL. */
+	size_t *repeat_sockets;
 	/* Called once, from the loop. `answer` is writable and lasts until the exchange is freed.
 	 * It is NULL after a timeout or an error. */
 	void (*on_done)(void *ctx, uint8_t *answer, size_t len);

@@ -57,8 +57,7 @@ struct kith_sub *kith_follow_subscribe(struct kith_request *r, uint32_t mask,
 /* Returns how many items of the stream's filter match. s and b are NULL for a member event. */
 uint32_t kith_follow_matches(struct kith_broadcaster *s, const struct kith_follow *f,
 			     const char *type, const struct kith_broadcast *b);
-/* Returns true if that count depends on an inquiry about the sender's name, which it then starts.
- */
+/* Returns true if that count depends on an inquiry about the sender's name, which it then starts. */
 bool kith_follow_must_wait(struct kith_broadcaster *s, const struct kith_follow *f,
 			   const char *type, const struct kith_broadcast *b);
 /* Queues the record of a user event or a query. */

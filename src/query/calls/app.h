@@ -33,8 +33,7 @@ void kith_join_resolved(struct kith_app *s, uint64_t ticket, const struct kith_a
 			size_t count, const char *why);
 /* Copies the oldest unanswered query of the history. Returns false if there is none. */
 bool kith_history_next_query(struct kith_app *s, struct kith_history_query *q);
-/* Answers a query with the newest of `total` matching lines, or with `error` unless that is NULL.
- */
+/* Answers a query with the newest of `total` matching lines, or with `error` unless that is NULL. */
 void kith_history_found(struct kith_app *s, struct kith_rpc_time t, uint64_t ticket,
 			struct kith_bytes lines, uint64_t total, struct kith_history_reach reach,
 			const char *error);

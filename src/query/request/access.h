@@ -8,7 +8,7 @@
  *	NONE   may only learn that it has no access
  *
  * A call needs FULL unless its row names a narrower access. query/services/owner.h has the rules
- *for the services themselves.
+ * for the services themselves.
  */
 #ifndef KITH_QUERY_REQUEST_ACCESS_H
 #define KITH_QUERY_REQUEST_ACCESS_H
@@ -25,8 +25,7 @@ bool kith_access_admit(struct kith_request *r);
 struct kith_owner kith_access_owner(const struct kith_request *r);
 /* Returns true if the client may change the service and read its checks. NULL means the host. */
 bool kith_access_manages(const struct kith_request *r, const struct kith_definition *d);
-/* Counts one change of an application. Returns false, and counts nothing, if it is over its rate.
- */
+/* Counts one change of an application. Returns false, and counts nothing, if it is over its rate. */
 bool kith_access_pay(struct kith_request *r);
 /* Counts more changes of a request that has paid for its first, whatever the rate. */
 void kith_access_charge(struct kith_request *r, uint32_t changes);

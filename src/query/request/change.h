@@ -31,14 +31,12 @@ void kith_change_set_key(struct kith_request *r);
 struct kith_retry_step kith_change_admit(struct kith_request *r,
 					 uint64_t (*digest)(struct kith_request *r));
 void kith_request_run(struct kith_request *r);
-/* Sets r->is_unchanged if the local services are as they were. Call it right after changing them.
- */
+/* Sets r->is_unchanged if the local services are as they were. Call it right after changing them. */
 void kith_change_compare(struct kith_request *r);
 /* `known` is the offer that has the id, or NULL. */
 enum kith_conflict kith_change_conflict(const struct kith_request *r,
 					const struct kith_definition *known, enum kith_claim claim);
-/* If the request waits afterwards, hold the reply until that ends. Status 0 abandons the request.
- */
+/* If the request waits afterwards, hold the reply until that ends. Status 0 abandons the request. */
 void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply);
 /* For a removal whose target is absent. While changes of this kind are unstored, it may repeat one
  * of them: then this writes them, answers the request, and returns true. */

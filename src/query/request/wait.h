@@ -22,8 +22,7 @@ struct kith_wait_kind {
 void *kith_wait_data(struct kith_request *r, size_t size);
 void kith_wait(struct kith_request *r, const struct kith_wait_kind *kind, kith_us timeout_us);
 void kith_wait_end(struct kith_request *r);
-/* Returns the oldest request that waits after `r`, or NULL. Start with NULL; a NULL kind means any.
- */
+/* Returns the oldest request that waits after `r`, or NULL. Start with NULL; a NULL kind means any. */
 struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_request *r,
 				    const struct kith_wait_kind *kind);
 
@@ -32,8 +31,7 @@ struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_
  * kith_reply_end() adds the result to a native reply, as "kept". */
 void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
 			void (*answer)(struct kith_request *r));
-/* For the daemon: everything of this kind up to this ticket of host.keep is on disk, or has failed.
- */
+/* For the daemon: everything of this kind up to this ticket of host.keep is on disk, or has failed. */
 void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_keep what,
 		    uint64_t ticket, bool is_on_disk);
 
@@ -44,8 +42,7 @@ bool kith_wait_for_ready(struct kith_request *r);
 /* Returns whether the host is ready, or may answer an HTTP lookup of this service early
  * (directory/early.h). Otherwise the next kith_wait_for_ready() also ends once it may. */
 bool kith_wait_knows_service(struct kith_request *r, struct kith_bytes name);
-/* Call it for an empty answer. Returns true if it is early: the request then waits for readiness.
- */
+/* Call it for an empty answer. Returns true if it is early: the request then waits for readiness. */
 bool kith_wait_withholds_empty(struct kith_request *r);
 
 /* Holds a lookup in the same way if `is_pending`, the result of kith_families_look_up(), and

@@ -3,7 +3,7 @@
  * query/services/batch.h: several registrations that take effect together, or not at all.
  *
  *	kith_batch_add_service(), kith_batch_add_check() -> kith_batch_verify() ->
- *kith_batch_apply()
+ *		kith_batch_apply()
  *
  * The offers must not change between the first and the last call.
  */

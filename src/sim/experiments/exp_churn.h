@@ -15,8 +15,7 @@ struct sim_churn_sums {
 };
 
 /* Stops and starts hosts with this mean uptime for `length`, waits until the running ones agree,
- * and adds the results to *s. All hosts must run at the start. Clears the cluster's event callback.
- */
+ * and adds the results to *s. All hosts must run at the start. Clears the cluster's event callback. */
 void sim_churn_cluster(struct sim_trial *t, struct cluster *c, kith_us session, kith_us length,
 		       uint32_t run, struct sim_churn_sums *s);
 

@@ -11,8 +11,7 @@
 /* Recovery is promised on a link with this rate for each running host. */
 enum { CONDITIONS_BYTES_PER_HOST_S = 4000 };
 
-/* Returns a hash that changes with every fault, repair and command, and when an event is given up.
- */
+/* Returns a hash that changes with every fault, repair and command, and when an event is given up. */
 uint64_t conditions_hash(const struct cluster *c);
 /* Returns the time that recovery may take, or KITH_NEVER while a fault lasts. A host that is down
  * is no such fault, and neither is a long round trip or an adequate link. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * sim/world/cpu.h: processor time that hosts share, as on a hypervisor or under a container's
- *limit.
+ * limit.
  *
  * Without a budget, work takes no time. With one, a process runs in turns, like kithd's event loop:
  *

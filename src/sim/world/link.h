@@ -30,8 +30,7 @@ struct link {
 
 /* Returns whether the queue would drop a packet that arrives at this time. */
 bool link_is_full(const struct link *l, enum link_way way, kith_us at);
-/* Queues a packet that arrives at this time, and returns when it has left; the delay comes on top.
- */
+/* Queues a packet that arrives at this time, and returns when it has left; the delay comes on top. */
 kith_us link_cross(struct link *l, enum link_way way, kith_us at, size_t len);
 /* Returns the longest round trip that the link adds. */
 kith_us link_round_trip_us(const struct link *l);

@@ -7,8 +7,7 @@
 #include "cli/common/args.h"
 #include "files/authority.h"
 
-/* The authority's file, opened: what --authority says, or the only *.authority in this directory.
- */
+/* The authority's file, opened: what --authority says, or the only *.authority in this directory. */
 enum kith_exit kith_admit_find_authority(struct kith_cli *c, const struct kith_args *a,
 					 struct kith_authority_file *f);
 /* The same for those who sign nothing: under a passphrase it has no seed. */

@@ -21,8 +21,7 @@ struct kith_confirm {
 };
 
 /* Sets *cert to the name, zone, rights and end to sign again. REFUSED: the member must not be
- * renewed.
- */
+ * renewed. */
 enum kith_exit kith_confirm(struct kith_cli *c, struct kith_confirm *x, const struct kith_listed *m,
 			    struct kith_certificate *cert);
 void kith_confirm_fini(struct kith_confirm *x);

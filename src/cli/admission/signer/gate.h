@@ -15,10 +15,10 @@
 #include "cli/admission/signer/signer.h"
 
 struct kith_grant {
-	struct kith_vouching
-		*scope;	   /* the gate narrows that of a new ticket to the cluster's limits */
-	uint32_t former_s; /* the date of the last delegation to that key, which this one must beat
-			    */
+	/* The gate narrows the scope of a new ticket to the cluster's limits. */
+	struct kith_vouching *scope;
+	/* The date of the last delegation to that key, which this one must beat. */
+	uint32_t former_s;
 	const char *renewer; /* a renewer's name for the signing log, or NULL */
 	bool is_inherited;   /* an heir repeats it as it is, and no file results */
 };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* query/front/consul/consul_walk.h: questions about the whole cluster, at the cost of their answer.
- */
+/* query/front/consul/consul_walk.h: questions about the whole cluster, at the cost of their answer. */
 #ifndef KITH_QUERY_CONSUL_WALK_H
 #define KITH_QUERY_CONSUL_WALK_H
 

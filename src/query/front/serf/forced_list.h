@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* query/front/serf/forced_list.h: forgotten members that Serf's clients see as left, oldest first.
- */
+/* query/front/serf/forced_list.h: forgotten members that Serf's clients see as left, oldest first. */
 #ifndef KITH_QUERY_FORCED_LIST_H
 #define KITH_QUERY_FORCED_LIST_H
 
