@@ -178,3 +178,11 @@ bool kith_expr_asks(const struct kith_expr *e, const char *field)
 			return true;
 	return false;
 }
+
+bool kith_expr_is_cacheable(const struct kith_expr *e)
+{
+	for (uint16_t i = 0; i < e->count; i++)
+		if (e->nodes[i].op > KITH_EXPR_NOT && !e->nodes[i].field->is_cacheable)
+			return false;
+	return true;
+}

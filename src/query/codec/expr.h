@@ -64,6 +64,7 @@ struct kith_expr_field {
 	const char *member; /* ".Port" for NAME.KEY.Port in a map of objects, with that member's kind */
 	bool has_several;   /* several texts: a test needs one to match, its negation none */
 	bool has_objects;   /* a list or map whose items have no text to test */
+	bool is_cacheable;  /* the directory sees each change of the value, so a sieve may keep a match */
 };
 
 struct kith_expr_fields {
@@ -108,6 +109,8 @@ KITH_MUST_USE int kith_expr_parse(struct kith_expr *e, const struct kith_expr_fi
 bool kith_expr_matches(const struct kith_expr *e, const void *object);
 /* Whether some test is about this field. */
 bool kith_expr_asks(const struct kith_expr *e, const char *field);
+/* Returns true if every test is about a cacheable field. */
+bool kith_expr_is_cacheable(const struct kith_expr *e);
 
 /* Between expr_parse.c and expr.c. */
 enum kith_expr_op {

@@ -174,12 +174,34 @@ static void words_choose_services(void **state)
 	}
 }
 
+static void only_marked_fields_are_cached(void **state)
+{
+	static const struct kith_expr_field row = {"new", KITH_EXPR_TEXT, .id = 0};
+	static const struct kith_expr_fields added = {.rows = &row, .count = 1};
+	const struct kith_expr_fields *tables[] = {&kith_filter_members, &kith_filter_services};
+	const char *uncached[] = {"zone=b and rtt<2ms", "not version=1.0.0", "web* or epoch>1"};
+	struct kith_expr e;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
+		read_words(&e, tables[i], "web* and zone=b and not state=failed");
+		assert_true(kith_expr_is_cacheable(&e));
+		for (size_t j = 0; j < sizeof(uncached) / sizeof(uncached[0]); j++) {
+			read_words(&e, tables[i], uncached[j]);
+			assert_false(kith_expr_is_cacheable(&e));
+		}
+	}
+	read_words(&e, &added, "new=x");
+	assert_false(kith_expr_is_cacheable(&e));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(words_choose_members),
 		cmocka_unit_test(the_quarantined_are_nothing_else),
 		cmocka_unit_test(words_choose_services),
+		cmocka_unit_test(only_marked_fields_are_cached),
 	};
 
 	return cmocka_run_group_tests(tests, set_up, tear_down);
