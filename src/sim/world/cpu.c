@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* Costs of kithd, with the kernel's share; kith-experiments(7), Overload, tells their origin. */
+/* Costs of kithd, with the kernel's share; kith-sim(1), Overload, tells their origin. */
 enum {
 	START_NS = 4000000,
 	TURN_NS = 50000,
