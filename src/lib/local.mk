@@ -18,6 +18,7 @@ kithinclude_HEADERS = \
 	include/kith/broadcast.h \
 	include/kith/client.h \
 	include/kith/kith.h \
+	include/kith/mesh.h \
 	include/kith/rotation.h \
 	include/kith/service.h \
 	include/kith/stats.h \

@@ -27,6 +27,8 @@ struct kith_round_step {
 	uint8_t quarters_td, halves_trel, actions;
 };
 
+enum { KITH_FIRST_RELAY_NUMBER = 3 };
+
 struct kith_round {
 	bool in_use;
 	bool is_overdue; /* it has ended without an answer */
@@ -45,6 +47,7 @@ struct kith_round {
 	kith_us ping_at[3];
 	uint64_t stream; /* the TCP probe under way, 0 = none */
 	bool relay_begun;
+	bool began_direct, has_hub_nack, awaits_hub; /* see core/members/mesh.h */
 	bool is_light; /* pings only: the target is known to be stalled */
 	bool is_blind; /* the path was silent when it began */
 	bool is_new;   /* nothing was held against the target when it began */

@@ -5,6 +5,7 @@
 #include "core/local/own.h"
 #include "core/local/rotate.h"
 #include "core/members/ledger.h"
+#include "core/members/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/trace.h"
 #include "core/runtime/state.h"
@@ -39,7 +40,7 @@ static int tell(struct kith_node *n, struct kith_peer *p)
 				       .blob = p->record->fact.raw};
 	struct kith_packet pk;
 
-	if (!kith_packet_begin_as(n, &pk, p, KITH_PACKET_ANY, KITH_TRAFFIC_DATA))
+	if (!kith_packet_begin_as(n, &pk, kith_mesh_stand_in(n, p), KITH_PACKET_ANY, KITH_TRAFFIC_DATA))
 		return KITH_ENOMEM;
 	if (!kith_packet_add(&pk, &intro))
 		return KITH_EFULL;
@@ -119,7 +120,7 @@ static void request_certificate(struct kith_node *n, struct kith_peer *p)
 	const struct kith_msg want = {.kind = KITH_MSG_WANT, .mid = p->record->mid.b};
 	struct kith_packet pk;
 
-	if (!kith_packet_begin_for(n, &pk, p, KITH_TRAFFIC_REPAIR))
+	if (!kith_packet_begin_for(n, &pk, kith_mesh_stand_in(n, p), KITH_TRAFFIC_REPAIR))
 		return;
 	kith_packet_add(&pk, &want);
 	kith_packet_send(n, &pk);

@@ -5,6 +5,7 @@
 #include "core/local/own.h"
 #include "core/local/rotate.h"
 #include "core/members/isolation.h"
+#include "core/members/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/runtime/state.h"
@@ -59,8 +60,7 @@ static uint32_t sorted(const struct kith_node *n, int64_t out[KITH_CLOCKS_KEPT])
 /* How many have to be heard before the median says anything. */
 static uint32_t need(const struct kith_node *n)
 {
-	const uint32_t *by = n->peers->by_status;
-	const uint32_t up = by[KITH_STATUS_ALIVE] + by[KITH_STATUS_SUSPECT];
+	const uint32_t up = kith_mesh_neighbours_up(n);
 	const uint32_t others = up > 1 ? up - 1 : 1;
 
 	return others < KITH_CLOCKS_NEED ? others : KITH_CLOCKS_NEED;

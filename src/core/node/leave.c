@@ -104,7 +104,7 @@ static void hand_over_backlog(struct kith_node *n)
 
 	if (n->gossip->count <= KITH_TREE_PENDING || !kith_own_offers_are_spreading(n))
 		return;
-	count = kith_ring_pick(n, to, 0, 2, NULL, KITH_NEAR);
+	count = kith_ring_pick_to_dial(n, to, 2, KITH_NEAR);
 	for (uint32_t i = 0; i < count; i++)
 		if (to[i]->record->body.addr_count > 0)
 			(void)kith_stream_dial(n, &to[i]->record->body.addrs[to[i]->addr_index],

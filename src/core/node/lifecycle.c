@@ -43,6 +43,7 @@ static void start(struct kith_node *n)
 		return;
 	kith_out_event(n, &e);
 	kith_period_start(n);
+	kith_mesh_start(n);
 	for (uint32_t i = 0; i < n->peers->count; i++)
 		kith_gone_probe(n, kith_ring_at(n, i));
 	kith_join_start(n);

@@ -19,6 +19,7 @@
 #include "core/broadcast/broadcast.h"
 #include "core/detector/dispute.h"
 #include "core/detector/gone.h"
+#include "core/detector/greet.h"
 #include "core/detector/hints.h"
 #include "core/detector/idle.h"
 #include "core/detector/obituary.h"
@@ -45,6 +46,7 @@
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
 #include "core/members/lost.h"
+#include "core/members/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/rtt.h"
@@ -87,6 +89,7 @@ struct kith_node_block {
 	struct kith_zones zones;
 	struct kith_budgets budgets;
 	struct kith_talks talks;
+	struct kith_mesh_state mesh;
 	struct kith_ledgers ledgers;
 	struct kith_tombs tombs;
 	struct kith_lost lost;

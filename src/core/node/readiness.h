@@ -40,6 +40,7 @@ struct kith_readiness {
 	uint32_t members_before_step; /* 0 while no step of the clock counts */
 	uint32_t members_left;	      /* at the last verdict */
 	kith_us began_at, synced_at;  /* of the wait; its first sync; or KITH_NEVER */
+	bool has_greeted;	      /* since it became ready (core/detector/greet.h) */
 	struct kith_timer timer;
 };
 

@@ -3,6 +3,7 @@
 
 #include "core/local/join.h"
 #include "core/local/own.h"
+#include "core/members/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/trace.h"
@@ -13,6 +14,7 @@
 #include "core/trust/trust.h"
 #include "core/trust/words.h"
 #include <kith/rotation.h>
+#include <string.h>
 
 enum { DOUBLINGS_MAX = 6 }; /* of a quarter period */
 
@@ -22,7 +24,7 @@ static bool is_ahead(const struct kith_node *n, const struct kith_peer *p)
 
 	return body->key_number >=
 		       kith_cluster_keys_number(n) + !n->cluster_keys->lacks_revocations &&
-	       !p->is_self && body->addr_count > 0;
+	       !p->is_self && body->addr_count > 0 && kith_mesh_is_reachable(n, p);
 }
 
 /* A member that only claims a number must not get every attempt. */
@@ -39,10 +41,40 @@ static const struct kith_peer *pick_source(struct kith_node *n, const struct kit
 	return heard;
 }
 
+static void bring_keys(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_handouts *h = n->handouts;
+
+	if (!kith_mesh_owes_keys(n, p))
+		return;
+	if (h->delivered_number != n->own->body.key_number)
+		h->deliveries = 0;
+	if ((h->deliveries > 0 && n->now < h->next_delivery_at) || n->own->is_over ||
+	    !kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
+		return;
+	h->delivered_number = n->own->body.key_number;
+	h->next_delivery_at = n->now + 2 * n->timing.period;
+	/* A hub that has missed a step accepts only a former key. */
+	h->delivery = kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
+				       h->deliveries++ % 2 == 0 ? KITH_STREAM_FOR_SYNC
+								: KITH_STREAM_FOR_OUTDATED,
+				       &p->record->mid, 0);
+}
+
+void kith_handout_on_open(const struct kith_node *n, struct kith_stream *s)
+{
+	if (!s->sync->is_initiator || s->id != n->handouts->delivery ||
+	    memcmp(&s->peer, &s->want, sizeof(s->peer)) != 0)
+		return;
+	s->sync->tells_words = s->sync->owes_keys = s->sync->is_handout = true;
+	s->sync->words_sum = n->words->sum;
+}
+
 void kith_handout_heard(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_handouts *h = n->handouts;
 
+	bring_keys(n, p);
 	if (p->record->body.key_number == 0 || !is_ahead(n, p) || h->is_fetching ||
 	    n->now < h->next_fetch_at || n->own->is_over ||
 	    !kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
@@ -90,8 +122,11 @@ bool kith_handout_message(const struct kith_node *n, const struct kith_stream *s
 bool kith_handout_on_keys(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m)
 {
 	struct kith_sync *y = s->sync;
+	/* A hub takes them only from a caller whose authority records it has taken too. */
+	const bool is_expected =
+		y->is_initiator || (n->mesh->is_partial && !s->is_revoked && !s->is_in_grace);
 
-	if (!y->is_initiator || y->is_handout || y->has_lost_record || m->item_count == 0)
+	if (!is_expected || y->is_handout || y->has_lost_record || m->item_count == 0)
 		return false;
 	y->is_handout = true;
 	if (kith_cluster_keys_take(n, m->blob, m->items[0]) == 0) {
@@ -109,7 +144,7 @@ static void search_with_dropped_key(struct kith_node *n, const struct kith_addr 
 	const struct kith_gate *gates[KITH_ANNOUNCED_KEYS_MAX];
 
 	if (n->now < n->handouts->next_search_at || n->own->is_over ||
-	    kith_cluster_keys_in_grace(n, gates) == 0)
+	    (kith_cluster_keys_in_grace(n, gates) == 0 && !kith_mesh_dials_with_second_key(n)))
 		return;
 	n->handouts->next_search_at = n->now + n->timing.period;
 	(void)kith_stream_dial(n, addr, KITH_STREAM_FOR_OUTDATED, NULL, 0);
