@@ -19,6 +19,7 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"for", "TIME", "start no new seed after this much real time"},
 	{"log", NULL, "print each plan, fault and result"},
 	{"trace", NULL, "also print every decision of every node"},
+	{"partial", NULL, "run a partial mesh, with stars and NAT"},
 	{"same-key", NULL, "leave out the rotations of the cluster key"},
 	{"one-link", NULL, "leave out the offices with links of their own, and the steady churn"},
 	{"life", NULL, "run only the second half: restarts, clock steps, expiry and expulsion"},
@@ -41,12 +42,13 @@ struct order {
 	kith_us at_most;
 	bool tells;
 	struct look look;
-	bool is_clear, keeps_key, has_one_link, is_only_life, lacks_readiness;
+	bool is_clear, keeps_key, has_one_link, is_only_life, lacks_readiness, is_partial;
 };
 
 static bool read_order(const struct sim_args *a, struct order *o)
 {
 	o->is_clear = sim_args_has(a, "clear");
+	o->is_partial = sim_args_has(a, "partial");
 	o->keeps_key = sim_args_has(a, "same-key");
 	o->has_one_link = sim_args_has(a, "one-link");
 	o->is_only_life = sim_args_has(a, "life");
@@ -73,6 +75,8 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	if (o->seconds != 0)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --seconds %" PRIu64,
 				o->seconds);
+	if (o->is_partial)
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --partial");
 	if (o->keeps_key)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --same-key");
 	if (o->has_one_link)
@@ -82,6 +86,8 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	if (o->is_clear)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --clear");
 	swarm_plan(&plan, seed, (uint32_t)o->hosts, (kith_us)o->seconds * KITH_SECOND, o->has_one_link);
+	if (o->is_partial)
+		plan.hubs = 1 + (plan.hosts > 2 && seed % 2 == 0);
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
 	plan.has_readiness = !o->lacks_readiness;
@@ -96,7 +102,7 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	snprintf(replay + len, sizeof(replay) - (size_t)len, " --life");
 	life_look.pcap = o->is_only_life ? o->look.pcap : NULL; /* its time begins anew */
 	if (!o->lacks_readiness)
-		swarm_life_run(seed, o->tells, &life_look, replay, result);
+		swarm_life_run(seed, o->is_partial, o->tells, &life_look, replay, result);
 	if (o->tells)
 		printf("seed %" PRIu64 ": passed; converged %.3f s after the faults; hash %016" PRIx64 "\n",
 		       seed,

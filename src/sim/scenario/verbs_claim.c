@@ -254,15 +254,19 @@ void scenario_run_changes(struct scenario *s, const struct scenario_value *v)
 /* --- traffic ----------------------------------------------------------------------------------- */
 
 /* Returns the bytes offered to a link, or for link 0 the mean payload that a host has sent. */
-static uint64_t bytes_so_far(const struct cluster *c, uint8_t link)
+static uint64_t bytes_so_far(const struct cluster *c, uint8_t link, const struct scenario_value *from)
 {
+	const uint32_t count = from->given ? from->host_count : c->count;
 	uint64_t sum = 0;
 
 	if (link != 0)
 		return c->net.links[link].offered_bytes;
-	for (uint32_t i = 0; i < c->count; i++)
-		sum += c->net.hosts[i].udp_bytes_sent + c->net.hosts[i].tcp_bytes_sent;
-	return sum / c->count;
+	for (uint32_t i = 0; i < count; i++) {
+		const struct net_host *h = &c->net.hosts[from->given ? from->hosts[i] : i];
+
+		sum += h->udp_bytes_sent + h->tcp_bytes_sent;
+	}
+	return sum / count;
 }
 
 static bool is_any_running(struct cluster *c)
@@ -277,14 +281,15 @@ void scenario_run_traffic(struct scenario *s, const struct scenario_value *v)
 {
 	struct cluster *c = s->cluster;
 	const uint8_t link = v[0].given ? c->net.hosts[v[0].hosts[0]].link : 0;
-	const uint64_t before = bytes_so_far(c, link);
+	const uint64_t before = bytes_so_far(c, link, &v[3]);
 	uint64_t bytes_per_s;
 
 	CLUSTER_CHECK(c, !v[0].given || link != 0, "the host is behind no link: add a link statement");
+	CLUSTER_CHECK(c, !v[0].given || !v[3].given, "across and from exclude each other: remove one");
 	CLUSTER_CHECK(c, v[2].us > 0, "the time is 0: use 10s, for example");
 	CLUSTER_CHECK(c, is_any_running(c), "the assertion has no observer: start a host first");
 	cluster_run(c, v[2].us);
-	bytes_per_s = (bytes_so_far(c, link) - before) * KITH_SECOND / (uint64_t)v[2].us;
+	bytes_per_s = (bytes_so_far(c, link, &v[3]) - before) * KITH_SECOND / (uint64_t)v[2].us;
 	if (c->opts.events)
 		printf("%11.6f traffic was %" PRIu64 " B/s\n", (double)(c->world.now - WORLD_START) / 1e6,
 		       bytes_per_s);

@@ -2,6 +2,7 @@
 #include "sim/scenario/verbs_net.h"
 
 #include "sim/world/report.h"
+#include "sim/world/topology.h"
 
 #include <string.h>
 
@@ -79,4 +80,26 @@ void scenario_run_link(struct scenario *s, const struct scenario_value *v)
 		shape->delay_us = v[3].us;
 	if (v[4].given)
 		shape->loss_ppm = v[4].ppm;
+}
+
+static void place_in_sites(struct scenario *s, const struct scenario_value *v, kith_us forget_us)
+{
+	const uint64_t size = v[1].given ? v[1].number : 1;
+
+	CLUSTER_CHECK(s->cluster, size > 0,
+		      "sites-of 0 leaves a site without a host: use 1 or more");
+	for (uint32_t i = 0; i < v[0].host_count; i++)
+		topology_place(&s->cluster->net, v[0].hosts[i], v[0].hosts[i - i % size],
+			       forget_us);
+}
+
+void scenario_run_star(struct scenario *s, const struct scenario_value *v)
+{
+	place_in_sites(s, v, 0);
+}
+
+void scenario_run_nat(struct scenario *s, const struct scenario_value *v)
+{
+	CLUSTER_CHECK(s->cluster, v[2].us > 0, "forget 0s lets no answer in: use 30s, for example");
+	place_in_sites(s, v, v[2].us);
 }

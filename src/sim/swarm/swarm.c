@@ -2,6 +2,7 @@
 #include "sim/swarm/swarm.h"
 
 #include "base/time.h"
+#include "sim/swarm/swarm_mesh.h"
 #include "sim/world/checker.h"
 #include "sim/world/claims.h"
 #include "sim/world/conditions.h"
@@ -425,6 +426,8 @@ static void open_cluster(struct run *run, const struct swarm_plan *p, const stru
 	run->swarm.cluster = c;
 	c->nodes[0].ready_inputs = KITH_READY_FIRST;
 	set_zones(&run->swarm);
+	if (p->hubs > 0)
+		swarm_mesh_build(&run->swarm, p->seed, p->hubs);
 	for (int i = 0; i < p->links; i++)
 		c->net.links[SWARM_LINK + i].shape = p->link;
 	for (uint32_t i = 0; i < p->hosts; i++)

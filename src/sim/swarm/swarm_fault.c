@@ -35,9 +35,11 @@ void swarm_start(struct swarm *s, uint32_t i)
 		return;
 	c->net.hosts[i].offline = false;
 	s->is_gone[i] = s->is_leaving[i] = false;
-	c->nodes[i].seed_hosts = i != 0;
+	c->nodes[i].seed_hosts = s->plan->hubs > 0 ? (1u << s->plan->hubs) - 1 : i != 0;
 	cluster_start(c, i);
-	if (i != 0)
+	if (s->plan->hubs > 0)
+		cluster_set_seeds(c, i);
+	else if (i != 0)
 		cluster_join(c, i, 0);
 }
 

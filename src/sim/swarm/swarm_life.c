@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "sim/swarm/swarm_fault.h"
+#include "sim/swarm/swarm_mesh.h"
 #include "sim/world/authorities.h"
 #include "sim/world/claims.h"
 #include "sim/world/faults.h"
@@ -200,8 +201,8 @@ static void expulsion(struct life *l)
 	pass(l, settle_us, false);
 }
 
-void swarm_life_run(uint64_t seed, bool tells, const struct look *look, const char *replay,
-		    struct swarm_result *result)
+void swarm_life_run(uint64_t seed, bool is_partial, bool tells, const struct look *look,
+		    const char *replay, struct swarm_result *result)
 {
 	static void (*const episodes[])(struct life * l) = {outage, clock_step, expiry};
 	struct life *l = calloc(1, sizeof(*l));
@@ -230,6 +231,8 @@ void swarm_life_run(uint64_t seed, bool tells, const struct look *look, const ch
 		c->nodes[0].seed_hosts = 0;
 	swarm_say(&l->swarm, "the life of %u hosts with %u seeds, %s a first host", c->count,
 		  l->seeds, c->nodes[0].ready_inputs != 0 ? "with" : "without");
+	if (is_partial)
+		swarm_mesh_build(&l->swarm, seed, l->seeds);
 	for_each(l, (1u << c->count) - 1, swarm_chance(&l->rng, 50) ? 1 : 100, start);
 	pass(l, settle_us, false);
 	for (int i = 0; i < EPISODES; i++) {

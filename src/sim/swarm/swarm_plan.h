@@ -63,6 +63,7 @@ struct swarm_plan {
 	kith_us faults_for;
 	enum kith_profile profile;
 	uint8_t planes;
+	uint8_t hubs;          /* of a partial mesh: the first hosts; 0: the mesh is full */
 	bool has_readiness;    /* the nodes judge it */
 	bool check;            /* kith_node_check() and counted heaps: four times as slow */
 	kith_us tick_late_us, persist_us;

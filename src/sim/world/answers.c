@@ -5,8 +5,10 @@
 #include "directory/grade.h"
 #include "sim/common/hash.h"
 #include "sim/world/report.h"
+#include "sim/world/topology.h"
 
 #include <assert.h>
+#include <kith/mesh.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -84,6 +86,18 @@ void answers_rely(struct cluster_node *n, kith_us now, const struct kith_event *
 		(void)!kith_node_rely(n->node, now, &s.owner, true);
 }
 
+/* An insider can acknowledge a ping that it never got. */
+static void check_reach(struct cluster_node *n, const struct entry *e)
+{
+	struct cluster *c = n->cluster;
+
+	if (e->next_port != 0 && e->key.owner != CLUSTER_ANY &&
+	    kith_node_mesh(n->node) == KITH_MESH_PARTIAL && c->nodes[e->key.owner].insider == NULL)
+		CLUSTER_CHECK(c, !topology_hides(&c->net, n->index, e->key.owner),
+			      "%s names an instance of %s, which it cannot reach", n->name,
+			      c->nodes[e->key.owner].name);
+}
+
 bool answers_update(struct cluster_node *n)
 {
 	if (n->answers == NULL) {
@@ -99,6 +113,7 @@ bool answers_update(struct cluster_node *n)
 	select_all(n);
 	for (struct entry *e = n->answers->entries; e != NULL; e = e->hh.next) {
 		if ((e->next_port != 0) != (e->is.port != 0)) {
+			check_reach(n, e);
 			e->is.changes++;
 			e->is.run++;
 		}

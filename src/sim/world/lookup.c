@@ -43,3 +43,18 @@ bool cluster_had_addr(const struct cluster *c, uint32_t i, const struct kith_add
 	}
 	return false;
 }
+
+kith_us cluster_now(const struct cluster *c)
+{
+	return c->world.now;
+}
+
+kith_us cluster_clock(const struct cluster *c, uint32_t i)
+{
+	const struct cluster_node *n = &c->nodes[i];
+	kith_us elapsed = c->world.now - n->world_base;
+
+	/* To the microsecond: in coarser steps a slow clock would go back at each of them. */
+	return n->clock_base + elapsed + elapsed / KITH_SECOND * n->drift_ppm +
+	       elapsed % KITH_SECOND * n->drift_ppm / KITH_SECOND;
+}

@@ -57,7 +57,10 @@ void stability_add(struct stability *s, uint32_t host, const struct stability_sa
 			 last.detection_bytes_per_s);
 		fail(ctx, host, CHECKER_CEILING, text);
 	}
-	if (last.is_recovered && last.payload_bytes_per_s > STABILITY_REST_BYTES_PER_S) {
+	if (last.is_recovered &&
+	    last.payload_bytes_per_s >
+		    STABILITY_REST_BYTES_PER_S +
+			    (uint64_t)sample->served * STABILITY_SERVED_BYTES_PER_S) {
 		snprintf(text, sizeof(text), "it still sends %" PRIu64 " B/s",
 			 last.payload_bytes_per_s);
 		fail(ctx, host, CHECKER_RECOVERY, text);

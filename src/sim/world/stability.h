@@ -17,6 +17,7 @@ enum {
 	STABILITY_LOSSY_BYTES_PER_S = 8000, /* in the third window in which a third are dropped */
 	STABILITY_LEAST_DATAGRAMS = 10,	    /* in such a window, or the host cannot see the loss */
 	STABILITY_REST_BYTES_PER_S = 2000,
+	STABILITY_SERVED_BYTES_PER_S = 200, /* on top at rest, for each branch of a hub */
 	STABILITY_CHANGES = 8
 };
 #define STABILITY_CALM_US (600 * KITH_SECOND) /* in which STABILITY_CHANGES are allowed */
@@ -29,6 +30,7 @@ struct stability_sample {
 	uint64_t datagrams;
 	uint64_t dropped, delayed; /* of those; see struct net_host */
 	bool is_recovered;	   /* the time for recovery has passed */
+	uint32_t served;	   /* the branches that may need this host as their hub */
 	uint32_t missing;  /* a host with an instance that the answers lack, or UINT32_MAX */
 	uint32_t changes;  /* the most of one instance under these conditions */
 	uint32_t changing; /* the host of that instance */

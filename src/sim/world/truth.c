@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "sim/world/answers.h"
 #include "sim/world/reach.h"
+#include "sim/world/topology.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -199,6 +200,7 @@ static void check_answers(const struct truth *t, uint32_t host)
 		const struct cluster_node *o = &t->c->nodes[owner];
 
 		if (o->node == NULL || !must_know(t, host, owner) ||
+		    topology_hides(&t->c->net, host, owner) ||
 		    (kith_node_member(n->node, &o->mid, &m) == 0 && m.quarantined))
 			continue;
 		for (uint32_t k = 0; k < o->offer_count; k++)
