@@ -86,8 +86,8 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
         published = [row["ServiceTags"] for row in d.json("/v1/catalog/service/db")]
         return instances(d, "db") == [("db", 1, list(tags), {"k": "v"})] and published == [list(tags)]
 
-    def register():
-        put(d, "agent/service/register", Name="db", Port=1, Tags=["own"], Meta={"k": "v"},
+    def register(own="own"):
+        put(d, "agent/service/register", Name="db", Port=1, Tags=[own], Meta={"k": "v"},
             Check={"TTL": "1h"})
 
     tag("early")
@@ -103,7 +103,11 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
     d.kill_and_restart()
     assert instances(d, "db") == d.json("/v1/catalog/service/db") == []
     register()
-    until(lambda: has_tags("replica"))
+    until(lambda: has_tags("own"))
+    tag("primary")
+    for own, published in ("own", "primary"), ("standby", "standby"), ("own", "own"):
+        register(own)
+        until(lambda: has_tags(published))
     tag("other", Port=2)
     assert sorted(row[:3] for row in instances(d, "db")) == [("@A:db", 2, ["other"]), ("db", 1, ["own"])]
     tag("primary")
@@ -112,6 +116,14 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
     tag(node="b")
     tag(ID="second")
     assert sorted(row[0] for row in instances(d, "db")) == ["@A:second", "@b:db", "db"]
+    for _ in range(2):  # the end of a session removes the tags too
+        with subprocess.Popen([f"{BUILD}/kith", "--socket", d.home / "kithd.sock", "run", "--service",
+                               "zone:1", "cat"], stdin=subprocess.PIPE):
+            until(lambda: instances(d, "zone"))
+            assert not instances(d, "zone")[0][2]
+            tag("primary", Service="zone")
+            until(lambda: instances(d, "zone")[0][2] == ["primary"])
+        until(lambda: not instances(d, "zone"))
 
 
 def a_registration_names_what_it_drops(d):
