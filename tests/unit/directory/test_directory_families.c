@@ -206,9 +206,8 @@ static void a_large_cluster_is_sampled(void **state)
 	results[SERVICE][1] = KITH_DIAL_ACCEPTED;
 	test_count = 0;
 	(void)by_dns("db.service.kith");
-	run_s(5);
-	assert_in_range(test_count, 1, KITH_PATHS_SAMPLE + 5 * 10);
-	run_s(20);
+	run_s(1);
+	assert_true(test_count >= 200); /* an answer waits for these tests, so none is put off */
 	for (uint32_t i = 0; i < 200; i++)
 		assert_int_equal(families_of(kith_directory_offer(d, i)), BOTH);
 }
