@@ -406,6 +406,7 @@ def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
     w.kith("wait", "service outer>=1")
     w.kith("deregister", "inner")
     until(lambda: w.health("outer") == "critical")
+    assert w.queries(r"query.* inner\.service") == 0, "a cluster name has reached the name server"
     w.kith("deregister", "outer")
 
 
