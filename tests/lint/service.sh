@@ -21,6 +21,19 @@ checks_its_start() { # the reload validates the files that the start reads
 check "a reload fails with a broken configuration" checks_its_start "$unit"
 check "also in the template" checks_its_start "$top_builddir/kithd@.service"
 
+# Runs the command of kith-ready@.service with an unready kithd and one job of systemd.
+# shellcheck disable=SC2016 # the inner shell expands them
+ready_limit() { # UNIT STATE
+	sed -n "/^ExecStart=/,\$ { s/^ExecStart=[^']*'//; s/' %i\$//; s/[\$][\$]/\$/g; s|[^ ]*/kith wait|kith wait|; p; }" \
+		"$top_builddir/kith-ready@.service" | job=$1 state=$2 sh -c '
+		kith() { echo "$4"; return 1; }
+		systemctl() { for pattern; do case $job in $pattern) echo "7 $job start $state"; esac; done; }
+		eval "$(cat)"' kithd | tail -n 1
+}
+check "a tunnel waits only briefly for kithd" test "$(ready_limit wg-quick@wg0.service waiting)" = 10s
+check "a tunnel that is starting keeps the whole wait" test "$(ready_limit wg-quick@wg0.service running)" = 45s
+check "and so does any other unit" test "$(ready_limit nginx.service waiting)" = 45s
+
 if ! command -v systemd-analyze >/dev/null; then
 	skip "systemd understands the service" "systemd-analyze is missing"
 	skip "the cage is tight" "systemd-analyze is missing"
