@@ -126,6 +126,7 @@ unit_tests += \
 
 dns_ldadd = libkith_dnsclient.la $(dns_libs) $(query_ldadd)
 tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
+tests_unit_query_front_dns_test_query_dns_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_ranked_at
 tests_unit_query_front_dns_test_query_dns_memo_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_peers_LDADD = $(dns_ldadd)
