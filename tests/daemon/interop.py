@@ -329,6 +329,21 @@ def idle_timers_ignore_wall_clock_steps(d):
         assert is_served(web, PING)
 
 
+def an_emptied_cache_returns_its_memory(d):
+    def private_kb():
+        return int(re.search(r"RssAnon:\s+(\d+)", (proc / "status").read_text())[1])
+
+    d.restart()
+    proc = pathlib.Path(f"/proc/{d.process.pid}")
+    if os.environ.get("SANITIZER") or b"GLIBC_" not in (proc / "exe").read_bytes():
+        raise Skip("by design: only glibc's allocator is trimmed")
+    for i in range(120):  # each registration outdates the answer, and outlives it on the heap
+        d.json(f"/kith/v1/services/cached{i}", {"name": "cached", "port": 80}, "PUT")
+        d.ask("/v1/health/service/cached")
+    full_kb = private_kb()
+    until(lambda: private_kb() < full_kb - 3000)
+
+
 CASES = [
     connections_leave_descriptors_free,
     large_headers_and_cookies_fit,
@@ -342,6 +357,7 @@ CASES = [
     wait_ends_with_for_when_kithd_is_stopped,
     only_persistent_tags_survive_a_crash,
     idle_timers_ignore_wall_clock_steps,
+    an_emptied_cache_returns_its_memory,
 ]
 
 

@@ -8,6 +8,7 @@
 #include "daemon/net/control.h"
 #include "daemon/net/http_admit.h"
 #include "daemon/net/http_head.h"
+#include "daemon/runtime/trim.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
 #include "query/front/consul/consul.h"
@@ -475,7 +476,8 @@ void kith_httpd_flush(struct kith_httpd *h)
 
 	if (h == NULL)
 		return;
-	kith_http_tick(h->http, kith_control_time());
+	if (kith_http_tick(h->http, kith_control_time()))
+		kith_trim_memory();
 	for (; (c = kith_http_ready(h->http)) != NULL; has_news = true) {
 		struct exchange *e = c->user;
 

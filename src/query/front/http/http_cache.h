@@ -41,7 +41,8 @@ struct kith_bytes kith_http_cache_get(struct kith_http_cache *c, kith_us now,
  * new, or without memory. */
 void kith_http_cache_put(struct kith_http_cache *c, kith_us now, struct kith_bytes key,
 			 struct kith_bytes body);
-/* Drops the entries that have expired by then; KITH_NEVER drops all. */
-void kith_http_cache_expire(struct kith_http_cache *c, kith_us now);
+/* Drops the entries that have expired by then; KITH_NEVER drops all. Returns true if it has
+ * dropped the last one. */
+bool kith_http_cache_expire(struct kith_http_cache *c, kith_us now);
 
 #endif

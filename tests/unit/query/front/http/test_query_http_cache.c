@@ -69,9 +69,10 @@ static void an_unused_entry_expires(void **state)
 	put(0, 1, 10);
 	put(0, 2, 10);
 	assert_true(has(1, 1));
-	kith_http_cache_expire(&cache, KITH_HTTP_CACHE_US);
+	assert_false(kith_http_cache_expire(&cache, KITH_HTTP_CACHE_US));
 	assert_true(has(1, 1) && !has(1, 2));
-	kith_http_cache_expire(&cache, KITH_NEVER);
+	assert_true(kith_http_cache_expire(&cache, KITH_NEVER));
+	assert_false(kith_http_cache_expire(&cache, KITH_NEVER));
 }
 
 static void ask_twice(const char *request, const char *part, const char *absent)
