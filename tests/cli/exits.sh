@@ -49,6 +49,8 @@ both 1 not_found "kith: there is no member db-9" why db-9
 both 2 usage "missing argument; usage: kith why NODE" why
 both 2 usage "did you mean kith members?" mebers
 both 2 usage "unknown flag --al" members --al
+both 2 usage "did you mean --addr?" register web --address 127.0.0.1
+both 2 usage "such as tag=v2" services --tag v2
 both 2 usage "--timeout: 'soon' is not a duration" members --timeout soon
 both 2 usage "unexpected argument 'b'" why a b
 both 4 not_allowed "this socket only looks" leave

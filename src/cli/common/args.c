@@ -92,10 +92,12 @@ static enum kith_exit unknown_flag(struct kith_cli *c, const struct table *t, co
 	const char *guess;
 
 	snprintf(word, sizeof(word), "%.*s", (int)strcspn(text + 2, "="), text + 2);
-	guess = nearest(t, word);
+	guess = nearest(t, strcmp(word, "address") == 0 ? "addr" : word);
 	if (strcmp(word, "check-exec") == 0 || strcmp(word, "check-script") == 0)
 		snprintf(hint, sizeof(hint), "only kith.conf can define a check that runs a command; "
 					     "see check.exec in kith.conf(5)");
+	else if (strcmp(word, "tag") == 0 && t->verb != NULL && strcmp(t->verb, "services") == 0)
+		snprintf(hint, sizeof(hint), "select a tag with a filter, such as tag=v2");
 	else if (guess != NULL)
 		snprintf(hint, sizeof(hint), "did you mean --%s?", guess);
 	else

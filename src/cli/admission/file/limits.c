@@ -124,11 +124,13 @@ kith_limit_set kith_limits_warn(struct kith_cli *c, const char *name, struct kit
 				struct kith_limits after)
 {
 	const kith_limit_set set = kith_limits_widened(before, after);
+	/* A host has one name and one zone, so another one is no wider. */
+	const bool is_move = after.is_host && (set & ~(1U << NAME | 1U << ZONE)) == 0;
 	char now[KITH_LIMITS_TEXT], then[KITH_LIMITS_TEXT];
 
 	if (set != 0)
-		fprintf(c->err, "kith: warning: this widens %s to: %s\n      Before, it had: %s\n",
-			name, kith_limits_text(after, set, now),
+		fprintf(c->err, "kith: warning: this %s %s to: %s\n      Before, it had: %s\n",
+			is_move ? "changes" : "widens", name, kith_limits_text(after, set, now),
 			kith_limits_text(before, set, then));
 	return set;
 }
