@@ -10,6 +10,7 @@ ci_scripts += \
 	%D%/headers.sh \
 	%D%/layers.sh \
 	%D%/man.sh \
+	%D%/man_words.py \
 	%D%/module_layers.py \
 	%D%/service.sh \
 	%D%/tidy.sh \
