@@ -6,6 +6,7 @@ Each page gets new hosts. Its commands run in order, as root, on the host that t
 else on web-1. A command that is quoted in a sentence runs alone on a new host.
 
 A new example needs no change here if it exits with 0 in a cluster of one host.
+If the page shows its output, the real output must have the same headings and keys.
 The tables below hold the exceptions; their patterns match the start of a command.
 
 LAB_PAGE=kith-dns.7 in the environment selects one page.
@@ -71,12 +72,14 @@ SETUP = {
     "kith-failover.7": [("web-1", "printf '[failover.payments]\\ntry = pay\\n' >/etc/kith/kith.conf")]
     + CLUSTER + ADMIN + VIA,
     "kith-filter.7": CLUSTER + member("db-3", "a") + WEB + WEB_2,
+    "kith-intro.7": CLUSTER + member("db-1", "b") + WEBD + [("web-1", "./webd &")],
+    "kith-peers.7": CLUSTER + [("web-1", "kith register api:8081 --check-ttl 1h")],
     "kith-quickstart.7": [],
     "kith-recovery.7": CLUSTER + member("web-2", "a") + member("db-2", "b") + RENEWER + POOL + ADMIN,
     "kith-scenario.5": [],
     "kith-serf.7": [],
     "kith-sim.1": [],
-    "kith-troubleshooting.7": CLUSTER + WEB,
+    "kith-troubleshooting.7": CLUSTER + member("db-1", "b") + member("db-3", "b") + WEB + CRASH,
     "kith.1": CLUSTER + member("db-1", "b") + member("db-3", "b") + WEBD + WEB_2,
     "kithd.8": [],
 }
@@ -91,6 +94,8 @@ QUOTED_SETUP = {
 }
 # Events in the middle of a page.
 BEFORE = {
+    "kith check$": [("web-1", "kith register backup --check-ttl 2h")],
+    "kith dns -v web": [("web-1", "kith wait 'service web>=1'")],
     "kith members zone=b state=failed": until("kith rtt db-1 db-3") + CRASH,
     "kith watch members tag:role=db": RECOVER,
     "kith register ssh": [("b", "python3 -m http.server -b 127.0.0.1 22 &"),
@@ -130,8 +135,11 @@ SKIP = {
     "serf |consul-template |ssh -L": "needs a third-party client or server",
 }
 STATUS = {"kith ping db-3": 1, "kith members state=failed$": 1}
+PAGE_STATUS = {("kith-troubleshooting.7", "kith status"): 1}
 # Commands that run until interrupted. They pass once they print their OUTPUT.
 ENDLESS = "kith watch|kith run|kith stats.*--every|kithd --dev|python3 <<"
+# Commands that wait for the effect of the next command, which the reader types on another host.
+WAITS_FOR_NEXT = "kith wait 'member b failed'"
 OUTPUT = {
     "kith members$": r"\A.*\nalive +a .*\nalive +b .*\n(?!alive)",
     ".*kith why (b|db-3|web-3)": "refused",
@@ -142,9 +150,10 @@ OUTPUT = {
     "kith watch members": "db-3 +failed",
     "kith run": "Serving HTTP",
     "kith stats drops": "replay",
-    "kithd --dev": "node.started",
+    "kithd --dev": "(?s)(?=.*node.started).*production",
     r"dig .*\+short \S+$": r"\A[0-9.]+\n\Z",
-    "dig ": r"SRV\s+1 1 8080 web-1",
+    "dig .* SRV": r"\A1 1 808[01] web-1.node.kith.internal.\n\Z",
+    "kith services --all$": r"critical +api .*\npassing +backup .*\ndrained +web .*new disk",
     r"curl .*services\?|kith services web --json|python3 <<": "8080",
     "curl .*/metrics": "kith_members",
 }
@@ -175,8 +184,8 @@ def summary(command):
 class Replay:
     """Runs commands on hosts of their own. Collects the results, since replays run in parallel."""
 
-    def __init__(self, title, setup, commands):
-        self.title, self.setup = title, setup
+    def __init__(self, title, setup, commands, labels):
+        self.title, self.setup, self.labels = title, setup, labels
         self.commands = [(host or DEFAULT_HOST, command) for host, command in commands]
         self.names = sorted({name for host, command in setup + self.commands if not look_up(SKIP, command)
                              for name in (host, *re.findall(r"root@([a-z0-9-]+)", command))})
@@ -194,8 +203,16 @@ class Replay:
     def execute(self, host, command):
         status, output = self.shells[host].run(command)
         text, expected = output.read_text(), look_up(OUTPUT, command, "")
-        passed = status == look_up(STATUS, command, 0) and re.search(expected, text)
+        expected_status = PAGE_STATUS.get((self.title, command), look_up(STATUS, command, 0))
+        passed = status == expected_status and re.search(expected, text)
         self.report(check, summary(command), passed, f"exit status {status}, expected /{expected}/\n{text}")
+        self.compare(command, text)
+
+    def compare(self, command, text):
+        if shown := self.labels.get(command):
+            missing = examples.missing(shown, text)
+            self.report(check, f"{summary(command)} prints what the page shows", not missing,
+                        f"missing: {missing}\n{text}")
 
     def follow(self, host, command):
         _, output = self.shells[host].run(f'{{ {command}\necho "ended early: $?"; }} &')
@@ -211,6 +228,7 @@ class Replay:
 
         passed = becomes_true(printed, BOUND_S) is not None and "ended early" not in output.read_text()
         self.report(check, summary(command), passed, f"expected /{expected}/\n{output.read_text()}")
+        self.compare(command, output.read_text())
 
     def example(self, host, command):
         missing = [name for name in ("curl", "dig", "jq") if name in command.split() and not which(name)]
@@ -244,8 +262,15 @@ class Replay:
                     self.commands = [(at, text.replace(f"--seed {SEEDS[name]}", f"--seed={host.address()}"))
                                      for at, text in self.commands]
             self.prepare(self.setup)
-            for host, command in self.commands:
-                self.example(host, command)
+            with ThreadPoolExecutor(1) as second_terminal:
+                steps = iter(self.commands)
+                for host, command in steps:
+                    if re.match(WAITS_FOR_NEXT, command):
+                        waiting = second_terminal.submit(self.example, host, command)
+                        self.example(*next(steps))
+                        waiting.result()
+                    else:
+                        self.example(host, command)
         except (OSError, RuntimeError) as error:
             self.report(check, "runs to its end", False, error)
         finally:
@@ -262,10 +287,10 @@ def replays():
         # case_user.py runs the commands of laptop, as an ordinary user.
         commands = [(host, command) for host, command in examples.displayed(page) if host != "laptop"]
         if commands or page.name in SETUP:
-            yield Replay(page.name, SETUP.get(page.name, CLUSTER), commands)
+            yield Replay(page.name, SETUP.get(page.name, CLUSTER), commands, examples.labels(page))
         for number, command in enumerate(examples.quoted(page), 1):
             setup = [] if look_up(SKIP, command) else look_up(QUOTED_SETUP, command, CLUSTER)
-            yield Replay(f"{page.name}, quote {number}", setup, [("", command)])
+            yield Replay(f"{page.name}, quote {number}", setup, [("", command)], {})
 
 
 def manual(lab):

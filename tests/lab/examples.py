@@ -10,12 +10,20 @@ program. It includes its continuation lines and its here-document.
 import re
 import shlex
 import sys
+import textwrap
 from pathlib import Path
 
 PROGRAM = (r"(?:kith|kithd|kith-sim|cc|consul-template|curl|dig|getent|make|resolvectl|serf|sh|ss|ssh"
            r"|systemctl) |tests/")
 COMMAND = re.compile(rf"^(?:([a-z0-9-]*)[#$] |(?={PROGRAM}))"
                      r"(.*<<EOF\n(?:.*\n)*?EOF$|(?:.*\\\n)*.*)", re.M)
+LABEL = re.compile(r"""^[A-Z]+(?:\ \ +[A-Z]+)+                 # the headings of a table
+                     | "\w+":                                  # a key of JSON
+                     | ^\ \ [A-Za-z]+(?:\ [a-z]+)?(?=\ \ )     # a row of kith status or kith why
+                     | \[[a-z_]+\]                             # the code of a problem
+                     | (?<=\ \ )(?:direct|via|tcp|back)(?=\ \w)  # a path of kith ping
+                     | ^kith_\S+                               # a metric
+                     """, re.M | re.X)
 
 
 def _unescape(text):
@@ -32,17 +40,35 @@ def commands(mdoc):
     return [command for block, line in _displays(mdoc) for _, command in COMMAND.findall(block or line)]
 
 
-def displayed(page, section=None):
-    """Returns (host, command) pairs in page order; host is empty if the prompt names none."""
+def _page_displays(page, section=None):
     text = page.read_text(encoding="utf-8")
     if section is not None:
         heading = "\n## " if page.suffix == ".md" else "\n.Sh "
         text = text.split(f"{heading}{section}\n")[1].split(heading)[0]
     if page.suffix == ".md":
-        displays = re.findall(r"^```.*\n((?:.*\n)*?)```|^    (.*)", text, re.M)
-    else:
-        displays = _displays(text)
-    return COMMAND.findall("\n".join(block or line for block, line in displays))
+        return [fenced or textwrap.dedent(indented)
+                for fenced, indented in re.findall(r"^```.*\n((?:.*\n)*?)```|((?:^    .*\n)+)", text, re.M)]
+    return [block or line for block, line in _displays(text)]
+
+
+def displayed(page, section=None):
+    """Returns (host, command) pairs in page order; host is empty if the prompt names none."""
+    return COMMAND.findall("\n".join(_page_displays(page, section)))
+
+
+def labels(page):
+    """Maps each command to the headings and keys in the output that the page shows below it."""
+    found = {}
+    for display in _page_displays(page):
+        parts = COMMAND.split(display)
+        for command, output in zip(parts[2::3], parts[3::3]):
+            found.setdefault(command, []).extend(LABEL.findall(output))
+    return found
+
+
+def missing(shown, output):
+    """Returns the shown labels that the real output lacks. The widths of columns may differ."""
+    return [label for label in shown if not re.search(" +".join(map(re.escape, label.split())), output)]
 
 
 def quoted(page):

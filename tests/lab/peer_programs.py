@@ -9,6 +9,7 @@ import json
 import re
 import shutil
 import socket
+import tempfile
 
 from addresses.programs import DOMAIN, LOOPBACK, PATIENCE_S, Failed
 from addresses.servers import Certificates
@@ -132,6 +133,12 @@ class Postgres(Program):
     section, service = "PostgreSQL 18", "pg"
     has_founder = True
     PRIMARY = "pg-primary.service.kith.internal"
+
+    def __init__(self):
+        conf, check, self.script, *self.commands = recipes("kith-peers.7", self.section)
+        self.check_file = tempfile.NamedTemporaryFile(buffering=0)
+        self.check_file.write(check.encode())
+        self.conf = conf.replace("/etc/kith/is-primary", self.check_file.name)
 
     def found(self, host):
         host.sh("""initdb --no-sync --auth trust data

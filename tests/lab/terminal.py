@@ -60,7 +60,8 @@ STAND_INS = {
         'kill -s KILL kithd') signal=KILL ;;
         *) echo "the lab's systemctl does not support '$*'"; exit 2 ;;
         esac
-        pid=$(cat ~/kithd.pid) && rm ~/kithd.pid && kill -s $signal "$pid" || exit
+        pid=$(cat ~/kithd.pid) && rm ~/kithd.pid || exit
+        kill -s $signal "$pid" || test $signal = TERM || exit # kithd may have left by itself
         while grep -qs '^State:.[^Z]' "/proc/$pid/status"; do sleep 0.02; done
         """,
 }
