@@ -301,7 +301,7 @@ def hosts():
     for turn in "a new host gains nothing", "nor does a repeat with the same options":
         c.widens(turn, [], "admit", "e", *LIMITS)
     c.widens("a reinstalled host is compared by its name", LIFTED, "admit", "e")
-    check("another zone alone is a change", "this changes e" in c.kith("admit", "e", "--zone", "far").stderr)
+    check("another zone is a change", "this changes e" in c.kith("admit", "e", "--zone", "far").stderr)
     c.kith("admit", "f", "--key", c.key("f"), *LIMITS)
     c.kith("admit", "f", "--key", c.key("f"))
     c.widens("a file from the log names its last widening, which may have failed", LIFTED,
