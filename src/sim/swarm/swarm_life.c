@@ -190,7 +190,9 @@ static void expiry(struct life *l)
 static void expulsion(struct life *l)
 {
 	struct cluster *c = l->swarm.cluster;
-	const uint32_t i = kith_rng_below(&l->rng, 2);
+	/* Without its only hub, a star could not even spread the revocation. */
+	const uint32_t i =
+		c->opts.is_mesh_partial && l->seeds == 1 ? 1 : kith_rng_below(&l->rng, 2);
 
 	swarm_say(&l->swarm, "n%02u is revoked", i);
 	(void)cluster_revoke(c, 1 - i, i);

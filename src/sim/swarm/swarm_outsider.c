@@ -2,6 +2,7 @@
 #include "sim/swarm/swarm_outsider.h"
 
 #include "sim/world/faults.h"
+#include "sim/world/topology.h"
 
 void swarm_garbage(struct swarm *s, struct kith_rng *r)
 {
@@ -17,12 +18,21 @@ void swarm_garbage(struct swarm *s, struct kith_rng *r)
 	cluster_inject(s->cluster, &from, to, bytes, len);
 }
 
+/* An attacker who carries a datagram into a site makes a path, and the answers may then show it. */
+static bool would_enter_site(const struct cluster *c, const struct kith_addr *from, uint32_t to)
+{
+	for (uint32_t i = 0; i < c->count; i++)
+		if (topology_hides(&c->net, i, to) && cluster_had_addr(c, i, from))
+			return true;
+	return false;
+}
+
 void swarm_replay(struct swarm *s, struct kith_rng *r)
 {
 	const struct swarm_old *o = &s->old[kith_rng_below(r, SWARM_REPLAYS)];
 	const uint32_t to = kith_rng_below(r, s->plan->hosts);
 
-	if (o->len > 0)
+	if (o->len > 0 && !would_enter_site(s->cluster, &o->from, to))
 		cluster_inject(s->cluster, &o->from, to, o->bytes, o->len);
 }
 
