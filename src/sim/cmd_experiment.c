@@ -30,7 +30,7 @@ static const struct sim_experiment *const experiments[] = {
 	&sim_partial,
 	&sim_regions,
 	&sim_scale,
-	&sim_storm,
+	&sim_star, &sim_storm,
 	&sim_worst,
 };
 enum { EXPERIMENT_COUNT = sizeof(experiments) / sizeof(experiments[0]) };
@@ -51,7 +51,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"down", "T", "availability: time without a daemon in each host's upgrade (500ms)"},
 	{"crashed", "N", "crash: hosts that fail at once (10)"},
 	{"silent", NULL, "crash: power the hosts off, so that probes time out"},
-	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%): packet loss"},
+	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%), star (0%,5%): packet loss"},
 	{"met", NULL, "churn, crash, flipflop, insiders, lossy, scale, storm, worst: start with a formed cluster"},
 	{"insiders", "N,...", "change (0), insiders (2): number of malicious members"},
 	{"way", "WORD", "insiders: run only this attack"},

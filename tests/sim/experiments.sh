@@ -240,6 +240,10 @@ run partial --hosts 13 --length 2m --json
 check "partial partitions" exits 0
 check "of three shapes" holds '[r["shape"] for r in rows] == ["pair", "bridge", "few"]'
 check "nobody is held failed" holds 'all(r["failed_per_10min"] == r["down"] == 0 for r in rows)'
+run star --clear --hosts 102 --runs 1 --json
+check "a star of 100 branches has no false failure, with 5 % loss too" exits 0
+check "without loss, its news is quick and its hubs send little" holds \
+	'rows[0]["change_max_s"] < 5 and rows[0]["death_max_s"] < 20 and rows[0]["hub_B_per_s"] < 10000'
 run churn --hosts 16 --session 1m --length 3m --json
 check "churn" exits 0
 check "hosts came and went" holds 'rows[0]["lives"] > 10'

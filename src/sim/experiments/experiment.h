@@ -51,7 +51,7 @@ struct sim_experiment {
 extern const struct sim_experiment sim_autoscale, sim_availability, sim_crossing;
 extern const struct sim_experiment sim_bootstrap, sim_change, sim_churn, sim_crash, sim_crowd,
 	sim_flipflop, sim_heal, sim_insiders, sim_join, sim_lifeguard, sim_lossy, sim_partial, sim_regions,
-	sim_overload, sim_scale, sim_storm, sim_worst;
+	sim_overload, sim_scale, sim_star, sim_storm, sim_worst;
 
 /* Of the flag, or of `otherwise`. False, said on stderr: it is no such list. */
 bool sim_list_numbers(const struct sim_args *a, const char *flag, uint64_t min, uint64_t max,
