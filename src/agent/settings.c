@@ -79,9 +79,10 @@ int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_ag
 {
 	const size_t first_size = offsetof(struct kith_agent_config, name);	    /* to 1.1.0 */
 	const size_t second_size = offsetof(struct kith_agent_config, authorities); /* 1.2.0 */
+	const size_t third_size = offsetof(struct kith_agent_config, mesh);	    /* to 1.5.0 */
 
-	if (c == NULL ||
-	    (c->size != sizeof *c && c->size != first_size && c->size != second_size)) {
+	if (c == NULL || (c->size != sizeof *c && c->size != first_size && c->size != second_size &&
+			  c->size != third_size)) {
 		kith_report_add(r, "size", 0, "%zu is wrong: use sizeof(struct kith_agent_config)",
 				c != NULL ? c->size : 0);
 		return KITH_EINVAL;
@@ -93,6 +94,12 @@ int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_ag
 		kith_report_add(r, "profile", 0,
 				"%d is unknown: use KITH_PROFILE_LAN, _LOCAL or _WAN",
 				(int)c->profile);
+		return KITH_EINVAL;
+	}
+	s->mesh = c->size > third_size ? c->mesh : KITH_MESH_FULL;
+	if ((unsigned)s->mesh > KITH_MESH_PARTIAL) {
+		kith_report_add(r, "mesh", 0, "%d is unknown: use KITH_MESH_FULL or _PARTIAL",
+				(int)s->mesh);
 		return KITH_EINVAL;
 	}
 	if (read_listen(&s->listen, c->listen != NULL ? c->listen : "[::]", r) != 0 ||

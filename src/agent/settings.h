@@ -15,6 +15,7 @@ struct kith_agent_settings {
 	size_t tags_len;
 	const char *name; /* borrowed; may be NULL */
 	uint8_t authorities[KITH_AUTHORITIES_MAX][KITH_KEY_LEN], authority_count;
+	enum kith_mesh mesh;
 };
 
 /* *s starts as zeros. Returns 0, or KITH_EINVAL or KITH_ETOOBIG with a message in r. */

@@ -182,6 +182,7 @@ static void bad_settings_write_nothing(void **state)
 	REFUSES(advertise, LIST("0.0.0.0"), KITH_EINVAL, "'0.0.0.0'");
 	REFUSES(advertise, LIST("::1", "::1", "::1", "::1", "::1"), KITH_EINVAL, "at most 4");
 	REFUSES(seeds, LIST("a b"), KITH_EINVAL, "'a b'");
+	REFUSES(mesh, (enum kith_mesh)2, KITH_EINVAL, "2 is unknown");
 	REFUSES(authorities, LIST("prod"), KITH_EINVAL, "'prod' is not a key");
 	REFUSES(tags, LIST("a=b", "role"), KITH_EINVAL, "'role'");
 	REFUSES(tags, LIST(long_text), KITH_ETOOBIG, "512");
@@ -409,6 +410,16 @@ static void the_size_of_1_2_0_has_no_authorities(void **state)
 	assert_string_equal(self_of(0).name, "a");
 }
 
+static void the_size_of_1_5_0_has_no_mesh(void **state)
+{
+	(void)state;
+	configs[0].size = offsetof(struct kith_agent_config, mesh);
+	configs[0].mesh = configs[1].mesh = KITH_MESH_PARTIAL;
+	start_both();
+	assert_int_equal(kith_node_mesh(kith_agent_node(agents[0])), KITH_MESH_FULL);
+	assert_int_equal(kith_node_mesh(kith_agent_node(agents[1])), KITH_MESH_PARTIAL);
+}
+
 static void the_authority_of_the_file_counts_towards_the_limit(void **state)
 {
 	char texts[KITH_AUTHORITIES_MAX][KITH_KEY_TEXT_LEN + 1];
@@ -496,6 +507,7 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(the_first_size_of_the_configuration_still_opens,
 						setup, teardown),
+		cmocka_unit_test_setup_teardown(the_size_of_1_5_0_has_no_mesh, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_size_of_1_2_0_has_no_authorities, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(the_authority_of_the_file_counts_towards_the_limit,
