@@ -58,6 +58,8 @@ static void restore(struct kith_checks *c, struct entry *e, kith_us now,
 		e->shown.health = KITH_SERVICE_CRITICAL;
 		e->shown.needs_pass = true;
 	}
+	if (e->has_lapsed || (is_ttl(e) && !s->is_of_this_boot))
+		e->shown.awaited_until = kith_us_add(now, interval_of(e));
 	if (!is_believed && !(is_ttl(e) && s->note != NULL && s->health >= e->shown.health))
 		return;
 	set_health(e, now, s->health);
