@@ -224,6 +224,38 @@ static void the_read_ahead_is_bounded(void **state)
 	assert_int_equal(port_of("web"), 80);
 }
 
+/* The seed has not answered yet. Returns whether the node refuses a ready member's sync. */
+static bool refuses_caller(uint32_t flags, kith_us after_us)
+{
+	struct kith_msg hello = line_hello();
+	const struct kith_msg question = {.kind = KITH_MSG_SERVICES, .mid = seed.id.mid.b};
+	struct line call;
+	bool is_refused;
+
+	fix_setup(&f);
+	kith_node_set_ready(f.n, KITH_READY_WAITING);
+	person_init(&f, &seed, 1);
+	assert_int_equal(kith_node_join(f.n, f.now, &seed.addr, 1), 0);
+	fix_run(&f, after_us);
+	assert_true(line_open(&f, &call, &seed, 2));
+	hello.f = KITH_HELLO_READY | flags;
+	line_say(&f, &call, &hello, 1, false);
+	line_say(&f, &call, &question, 1, false);
+	send_end(&call);
+	is_refused = line_heard(&call, KITH_MSG_BUSY, NULL) > 0;
+	line_fini(&f, &call);
+	fix_end(&f);
+	return is_refused;
+}
+
+static void no_caller_overtakes_the_first_fetch(void **state)
+{
+	(void)state;
+	assert_true(refuses_caller(KITH_HELLO_LARGE, KITH_MS));
+	assert_false(refuses_caller(KITH_HELLO_LARGE, KITH_SECOND));
+	assert_false(refuses_caller(0, KITH_MS));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -237,6 +269,7 @@ int main(void)
 		TEST(all_lookups_of_a_turn_share_its_signatures),
 		TEST(only_one_stream_reads_ahead),
 		TEST(the_read_ahead_is_bounded),
+		cmocka_unit_test(no_caller_overtakes_the_first_fetch),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
