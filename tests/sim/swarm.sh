@@ -49,6 +49,8 @@ check "the plan is told" has 'seed 7: ' "$tmp/out"
 check "the next seed follows" has 'seed 8: passed' "$tmp/out"
 check "the marks that were not reached are" has 'marks: reached ' "$tmp/out"
 check "the last line sums up" has 'swarm: 2 seeds passed, ' "$tmp/out"
+"$sim" swarm --clear --life --seed 25 --count 4 --log >"$tmp/out" 2>&1
+check "unready hosts give early answers" grep -q ' [1-9][0-9]* early answers' "$tmp/out"
 first=$(hash_of 7)
 check "a run has a hash" test -n "$first"
 check "the same seed is the same run" test "$(hash_of 7)" = "$first"

@@ -10,6 +10,7 @@
 #include "sim/world/offers.h"
 #include "sim/world/report.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { HOSTS_MAX = 7, SEEDS_MAX = 3, EPISODES = 3, HOUR_S = 3600, DAY_S = 24 * HOUR_S };
@@ -203,6 +204,31 @@ static void expulsion(struct life *l)
 	pass(l, settle_us, false);
 }
 
+/* A host that fetches a large catalogue answers before it is ready. */
+static void large_join(struct life *l)
+{
+	enum { INSTANCES = 160, TAG_BYTES = 600 };
+	struct cluster *c = l->swarm.cluster;
+	const uint32_t hosts = draw_hosts(l);
+
+	swarm_say(&l->swarm, "the hosts offer %d more instances, and drop some", INSTANCES);
+	for (uint32_t i = 0; i < INSTANCES; i++) {
+		const uint32_t owner = i % c->count, tag_bytes = kith_rng_below(&l->rng, TAG_BYTES);
+		char name[16];
+
+		snprintf(name, sizeof(name), "s%u", i / c->count);
+		(void)cluster_offer(c, owner, name, 80, (uint16_t)tag_bytes);
+		if (swarm_chance(&l->rng, 10))
+			(void)cluster_offer(c, owner, name, 0, 0);
+	}
+	pass(l, settle_us, false);
+	for_each(l, hosts, 0, stop);
+	for_each(l, hosts, 0, lose_snapshot);
+	for_each(l, hosts, 5, start);
+	pass(l, settle_us, false);
+	swarm_say(&l->swarm, "%u early answers", c->early_answers);
+}
+
 void swarm_life_run(uint64_t seed, bool is_partial, bool tells, const struct look *look,
 		    const char *replay, struct swarm_result *result)
 {
@@ -243,6 +269,8 @@ void swarm_life_run(uint64_t seed, bool is_partial, bool tells, const struct loo
 	}
 	if (swarm_chance(&l->rng, 30))
 		expulsion(l);
+	else if (swarm_chance(&l->rng, 50))
+		large_join(l);
 	result->ran_us += cluster_now(c) - WORLD_START;
 	result->steps += c->world.steps;
 	result->hash ^= c->hash;

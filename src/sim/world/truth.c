@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/truth.h"
 
+#include "base/bytes.h"
+#include "base/mem.h"
 #include "base/time.h"
+#include "directory/early.h"
 #include "sim/world/answers.h"
 #include "sim/world/reach.h"
 #include "sim/world/topology.h"
@@ -164,8 +167,9 @@ static void report(const struct truth *t, uint32_t host, const char *verb, const
 {
 	char text[200];
 
-	snprintf(text, sizeof(text), "it is ready and %s %s of %s, whose last change is %.0f s old",
-		 verb, name, t->c->nodes[owner].name,
+	snprintf(text, sizeof(text), "it %s and %s %s of %s, whose last change is %.0f s old",
+		 t->c->nodes[host].unready == NULL ? "is ready" : "answers early", verb, name,
+		 t->c->nodes[owner].name,
 		 (double)(t->c->world.now - t->hosts[owner].changed_at) / 1e6);
 	t->fail(t->c, host, CHECKER_TRUTHFUL, text);
 }
@@ -190,7 +194,8 @@ static bool must_know(const struct truth *t, uint32_t host, uint32_t owner)
 	return o->changed_at + (n->node == NULL ? absence_max_us : 0) < t->hosts[host].knows_until;
 }
 
-static void check_answers(const struct truth *t, uint32_t host)
+/* `only` is the name of one service, or NULL for all. */
+static void check_answers(const struct truth *t, uint32_t host, const char *only)
 {
 	struct cluster_node *n = &t->c->nodes[host];
 	struct kith_service s;
@@ -204,7 +209,8 @@ static void check_answers(const struct truth *t, uint32_t host)
 		    (kith_node_member(n->node, &o->mid, &m) == 0 && m.quarantined))
 			continue;
 		for (uint32_t k = 0; k < o->offer_count; k++)
-			if (answers_find(n, owner, o->offers[k].name).port != o->offers[k].port)
+			if ((only == NULL || strcmp(only, o->offers[k].name) == 0) &&
+			    answers_find(n, owner, o->offers[k].name).port != o->offers[k].port)
 				report(t, host, "denies", o->offers[k].name, owner);
 	}
 	for (uint64_t cursor = 0; kith_node_services(n->node, &cursor, &s);) {
@@ -213,6 +219,7 @@ static void check_answers(const struct truth *t, uint32_t host)
 
 		snprintf(name, sizeof(name), "%.*s", (int)s.name.len, s.name.p);
 		if (owner != CLUSTER_ANY && must_know(t, host, owner) &&
+		    (only == NULL || strcmp(only, name) == 0) &&
 		    !is_offered(&t->c->nodes[owner], name) &&
 		    answers_find(n, owner, name).port != 0)
 			report(t, host, "keeps", name, owner);
@@ -242,13 +249,35 @@ static void check(const struct truth *t, uint32_t host)
 	if (t->c->nodes[host].unready != NULL)
 		check_progress(t, host);
 	else if (has_lasted(t, t->sound_since, t->long_us))
-		check_answers(t, host);
+		check_answers(t, host, NULL);
 }
 
 void truth_check_host(struct truth *t, uint32_t host, kith_us long_us)
 {
 	follow_all(t, long_us);
 	check(t, host);
+}
+
+void truth_ask_early(struct truth *t, uint32_t host, kith_us long_us)
+{
+	struct cluster *c = t->c;
+	const struct cluster_node *owner = &c->nodes[c->world.steps % c->count];
+	struct kith_directory d;
+	const char *name;
+
+	if (owner->offer_count == 0)
+		return;
+	name = owner->offers[c->world.steps / c->count % owner->offer_count].name;
+	kith_directory_init(&d, c->nodes[host].node, &kith_alloc_libc, CLUSTER_UNIX_MS);
+	d.early_node = c->nodes[host].node;
+	if (kith_early_prepare(&d, KITH_NAME_SERVICE, kith_bytes_of(name), 0) ==
+	    KITH_EXPEDITED_ALL) {
+		c->early_answers++;
+		follow_all(t, long_us);
+		if (has_lasted(t, t->sound_since, t->long_us))
+			check_answers(t, host, name);
+	}
+	kith_directory_fini(&d);
 }
 
 void truth_check(struct truth *t, kith_us long_us)

@@ -25,6 +25,8 @@ struct truth *truth_new(struct cluster *c, checker_fail_fn *fail);
 void truth_begin(struct truth *t, uint32_t host, kith_us long_us);
 /* Compares one host's answers with the truth. Call it when the host has become ready. */
 void truth_check_host(struct truth *t, uint32_t host, kith_us long_us);
+/* Asks an unready host for some service. An early answer must be as true as a ready one. */
+void truth_ask_early(struct truth *t, uint32_t host, kith_us long_us);
 /* Follows the conditions and checks all hosts. Call it once a second. */
 void truth_check(struct truth *t, kith_us long_us);
 

@@ -41,6 +41,8 @@ void watch_begin(struct cluster_node *n);
 void watch_end(struct cluster_node *n);
 void watch_durable(struct cluster_node *n);
 void watch_own(struct cluster_node *n);
+/* May check records, so the node's output must be read afterwards. */
+void watch_early(struct cluster_node *n);
 void watch_event(struct cluster_node *n, const struct kith_event *e);
 /* `v` was read at the end of the step; `changed`: it differs from that of the step before. */
 void watch_step(struct cluster_node *n, const struct kith_view *v, bool changed);

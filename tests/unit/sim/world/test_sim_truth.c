@@ -101,6 +101,26 @@ static void a_host_may_wait_for_ninety_seconds(void **state)
 	assert_non_null(strstr(finding, "valid-host-becomes-ready"));
 }
 
+static void an_early_answer_must_be_true(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 200; i++) {
+		char name[16];
+
+		snprintf(name, sizeof(name), "s%d", i);
+		assert_int_equal(cluster_offer(c, 0, name, 80, 300), 0);
+	}
+	run(70);
+	for (uint32_t k = 0; k < c->nodes[0].offer_count; k++)
+		c->nodes[0].offers[k].port++; /* its node does not learn of that */
+	start(1);
+	while (c->early_answers == 0 && c->nodes[1].unready != NULL) {
+		assert_true(cluster_step(c, cluster_now(c) + long_us));
+		truth_ask_early(truth, 1, long_us);
+	}
+	assert_non_null(strstr(finding, "it answers early and denies"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -108,6 +128,7 @@ int main(void)
 		TEST(a_newcomer_may_not_be_ready_at_once),
 		TEST(a_deleted_instance_may_stay_for_a_minute),
 		TEST(a_host_may_wait_for_ninety_seconds),
+		TEST(an_early_answer_must_be_true),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
