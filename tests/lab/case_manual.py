@@ -26,8 +26,10 @@ from lab import BOUND_S, CRIES, KITHD, becomes_true, check, run, scene, skip
 
 SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
 # contrib/check.d/deb-operate.sh runs kith-operations(7), on hosts with packages and systemd.
+# case_networks_page.py runs kith-networks(7), behind NAT and firewalls.
+ELSEWHERE = "kith-operations.7", "kith-networks.7"
 PAGES = [SOURCE / "README.md",
-         *(page for page in sorted(SOURCE.glob("man/*.[1-8]")) if page.name != "kith-operations.7")]
+         *(page for page in sorted(SOURCE.glob("man/*.[1-8]")) if page.name not in ELSEWHERE)]
 DEFAULT_HOST = "web-1"
 # The seeds as printed; each replay has its own.
 SEEDS = {"a": "10.77.0.2", "b": "10.77.0.3", "web-1": "192.0.2.1", "web-2": "192.0.2.2"}

@@ -56,13 +56,20 @@ def displayed(page, section=None):
     return COMMAND.findall("\n".join(_page_displays(page, section)))
 
 
+def transcript(page, section=None):
+    """Returns (host, command, shown output) for each command."""
+    steps = []
+    for display in _page_displays(page, section):
+        parts = COMMAND.split(display)
+        steps += zip(parts[1::3], parts[2::3], (output.strip("\n") for output in parts[3::3]))
+    return steps
+
+
 def labels(page):
     """Maps each command to the headings and keys in the output that the page shows below it."""
     found = {}
-    for display in _page_displays(page):
-        parts = COMMAND.split(display)
-        for command, output in zip(parts[2::3], parts[3::3]):
-            found.setdefault(command, []).extend(LABEL.findall(output))
+    for _, command, output in transcript(page):
+        found.setdefault(command, []).extend(LABEL.findall(output))
     return found
 
 

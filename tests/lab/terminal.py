@@ -30,7 +30,10 @@ STAND_INS = {
         unset KITH_SOCKET KITH_VIA
         exec nsenter -t "$(cat ~/shell.pid)" --net --uts --mount --root --wd sh -c "$*"
         """,
-    "scp": r"""exec cp -p $(echo "$@" | sed -E 's|(root@)?([a-z0-9-]+):|/lab/\2/|g')""",
+    "scp": r"""
+        case $2 in *:/*/) exec ssh "${2%%:*}" cp "$PWD/$1" "${2#*:}" ;; esac
+        exec cp -p $(echo "$@" | sed -E 's|(root@)?([a-z0-9-]+):|/lab/\2/|g')
+        """,
     "systemctl": """
         # Starts kithd after a command. Its parent stays, to record the exit status.
         start_after() {
@@ -67,7 +70,7 @@ STAND_INS = {
 }
 ENTER = """
     echo "$2" >/proc/sys/kernel/hostname
-    ip route add default dev kith0
+    test -n "$(ip route show default)" || ip route add default dev kith0
     root=$1/$2.root
     mount -n --rbind / "$root/machine"
     for directory in etc run usr var; do

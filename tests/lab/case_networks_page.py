@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Runs the commands of kith-networks(7) as printed, each section in the network that it describes.
+
+A command must print the lines that the page shows, apart from times. The log has its real output.
+"""
+
+import contextlib
+import re
+from pathlib import Path
+
+import examples
+import terminal
+from agents import SOURCE
+from internet import Computer, Internet
+from lab import BOUND_S, becomes_true, check, run, say, scene
+
+PAGE = SOURCE / "man/kith-networks.7"
+LOOKUP = "dig |kith (members|services|status|why|ping)"  # repeated, because a reader types more slowly
+SETTING = r"printf '[network]\nmesh = partial\n' >/etc/kith/conf.d/mesh.conf"
+
+
+def steady(text):
+    """Returns the lines without the times, versions, column widths and choices that vary."""
+    text = re.sub(r"\b[\d.]+(us|ms|s)\b|\d\d:\d\d:[\d.]+|(?<= )(\d\.\d+\.\d+|-)(?= )", "~", text)
+    return [" ".join(line.split()) for line in re.sub(r"via hq-\d", "via hq", text).splitlines()]
+
+
+class Reader:
+    """Has a shell on each host of a section."""
+
+    def __init__(self, section):
+        self.steps, self.shells = examples.transcript(PAGE, section), {}
+
+    def prepare(self, host, command):
+        status, output = self.shells[host].run(command)
+        assert status == 0, f"{host}: {command}\n{output.read_text()}"
+
+    def form(self, names, setting=SETTING):
+        """Creates the cluster that a section assumes. Its hubs come first."""
+        self.prepare(names[0], "kith init prod --no-member --seed 10.0.0.1 --seed 10.0.0.2")
+        for name in names:
+            self.prepare(name, setting)
+            self.prepare(names[0], f"kith admit {name} --ssh root@{name}")
+
+    def type(self, host, command, shown, expected_status=0):
+        printed = []
+
+        def agrees():
+            status, output = self.shells[host].run(command)
+            printed.append(output.read_text())
+            lines, expected = steady(printed[-1]), steady(shown)
+            if not expected or "..." in expected:
+                return status == expected_status and set(expected) <= {*lines, "..."}
+            return status == expected_status and lines == expected
+
+        patience_s = BOUND_S if re.match(LOOKUP, command) else 0
+        check(f"{host}: {command.splitlines()[0]}", becomes_true(agrees, patience_s, 0.3) is not None)
+        say(printed[-1])
+
+    def read(self, before=None):
+        """Types the remaining commands, or those before the first match of a pattern. Returns them."""
+        typed = []
+        while self.steps and not (before and re.match(before, self.steps[0][1])):
+            typed.append(self.steps.pop(0))
+            self.type(*typed[-1])
+        return typed
+
+
+@contextlib.contextmanager
+def reading(lab, section, places):
+    """`places` maps each host to its site and number. The number None means the site's router."""
+    reader, place = Reader(section), Path(lab.directory.name, "shells")
+    terminal.install(place)
+    try:
+        for host, (name, (site, number)) in zip(lab.hosts, places.items()):
+            host.name = name
+            if number is not None:
+                host.enter(site, number)
+            reader.shells[name] = terminal.Terminal(site if number is None else host, name, place)
+            reader.prepare(name, "mkdir /etc/kith/conf.d")  # as the package does
+        yield reader
+        assert not reader.steps
+    finally:
+        terminal.close_all(reader.shells.values())
+
+
+def laptops_and_cloud_hosts(lab):
+    cloud = lab.net.routed("192.0.2.")
+    places = {"cloud-1": (cloud, 1), "cloud-2": (cloud, 2), "admin": (cloud, 9),
+              "ann": (lab.net.home("192.168.1."), 20), "bob": (lab.net.home("192.168.1."), 31)}
+    with reading(lab, "LAPTOPS AND CLOUD HOSTS", places) as reader:
+        for host, command, shown in reader.read(before="kith wait"):
+            if host == "ann":
+                reader.type("bob", command.replace("ann", "bob"), shown)
+        reader.read()
+
+
+def hub_and_spoke(lab):
+    centre = lab.net.routed("10.0.0.")
+    places = {"hq-1": (centre, 1), "hq-2": (centre, 2), "oslo": (lab.net.branch("10.1.0.", "10.0.0."), 1),
+              "rome": (lab.net.branch("10.2.0.", "10.0.0."), 1)}
+    with reading(lab, "HUB AND SPOKE", places) as reader:
+        reader.form(list(places))
+        reader.read(before="kith status$")
+        places["oslo"][0].filter("drop")
+        reader.type(*reader.steps.pop(0), expected_status=1)
+
+
+def a_dmz(lab):
+    inner = lab.net.routed("10.0.0.")
+    places = {"hq-1": (inner, 1), "hq-2": (inner, 2), "app": (inner, 3), "db": (inner, 4),
+              "proxy": (lab.net.routed("192.0.2."), 1)}
+    with reading(lab, "A DMZ", {**places, "firewall": (inner, None)}) as reader:
+        reader.read(before="kith ")
+        reader.form(list(places))
+        reader.read()
+
+
+def an_existing_cluster(lab):
+    centre = lab.net.routed("10.0.0.")
+    places = {"hq-1": (centre, 1), "hq-2": (centre, 2)}
+    with reading(lab, "AN EXISTING CLUSTER", places) as reader:
+        reader.form(list(places), setting=":")
+        reader.read()
+        reader.type("hq-1", "kith config show | grep 'mesh.*partial'", "")
+        reader.type("hq-2", "kith status --all", "")
+
+
+STORIES = [laptops_and_cloud_hosts, hub_and_spoke, a_dmz, an_existing_cluster]
+for heading in re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M):
+    has_story = heading.lower().replace(" ", "_") in (story.__name__ for story in STORIES)
+    assert has_story or not examples.transcript(PAGE, heading), f"{heading} has commands: add its story"
+run(*(scene([story], hosts=6, cluster=False, network=Internet, host=Computer) for story in STORIES))
