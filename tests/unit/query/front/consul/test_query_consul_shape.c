@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/consul/consul_shape.h"
 #include "base/mem.h"
+#include "directory/grade.h"
 #include "query/codec/json.h"
 #include "support/fake_node.h"
 #include "support/rpc_client.h"
@@ -201,6 +202,35 @@ static void the_worst_check_is_the_health(void **state)
 			     "'Notes':'','Output':'Agent not live or unreachable'");
 }
 
+/* Clients such as consul-template fetch all instances, and keep those without a critical check. */
+static void every_reason_to_omit_an_instance_is_a_critical_check(void **state)
+{
+	(void)state;
+	for (int reason = 0; reason < KITH_REASON_COUNT; reason++) {
+		struct kith_offer o = offer;
+
+		member->status = reason == KITH_REASON_LEFT     ? KITH_STATUS_LEFT
+				 : reason == KITH_REASON_FAILED ? KITH_STATUS_FAILED
+								: KITH_STATUS_ALIVE;
+		o.service.status = member->status;
+		o.service.unconfirmed = reason == KITH_REASON_UNCONFIRMED; /* as on a replaced host */
+		o.service.unreachable = reason == KITH_REASON_UNREACHABLE;
+		o.service.maintenance = reason == KITH_REASON_DRAINED;
+		o.service.silent = reason == KITH_REASON_SILENT;
+		o.service.quarantined = reason == KITH_REASON_QUARANTINED;
+		o.service.health = reason == KITH_REASON_CRITICAL  ? KITH_SERVICE_CRITICAL
+				   : reason == KITH_REASON_WARNING ? KITH_SERVICE_WARNING
+								   : KITH_SERVICE_PASSING;
+		if (reason == KITH_REASON_EJECTED)
+			o.route.breaker = KITH_BREAKER_OPEN;
+		assert_int_equal(kith_offer_reason(&o), reason);
+		buf.len = 0;
+		kith_write_init(&w, &kith_form_json, &buf);
+		kith_consul_write_health(&w, "prod", &o, NULL);
+		assert_int_equal(strstr(written(), "'Status':'critical'") == NULL, kith_offer_passes(&o));
+	}
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -214,6 +244,7 @@ int main(void)
 		TEST(a_member_has_serfs_state),
 		TEST(maintenance_is_a_check_of_its_own),
 		TEST(the_worst_check_is_the_health),
+		TEST(every_reason_to_omit_an_instance_is_a_critical_check),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
