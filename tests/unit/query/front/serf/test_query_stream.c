@@ -137,6 +137,27 @@ static void a_change_is_told_after_a_second_of_quiet(void **state)
 	assert_true(rpc_world_deadline(&w) == KITH_NEVER);
 }
 
+static void a_member_that_moves_also_joins(void **state)
+{
+	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
+
+	(void)state;
+	subscribe("*");
+	m->addrs[0].ip[3] = 99;
+	EVENT(UPDATED, 1, ALIVE, ALIVE);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-join db-1:alive\nmember-update db-1:alive");
+	EVENT(UPDATED, 1, ALIVE, ALIVE);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-update db-1:alive");
+
+	w.node->members[0].addrs[0].ip[3] = 98;
+	w.node->view.changes++;
+	rpc_world_run(&w, 1);
+	rpc_world_run(&w, KITH_SECOND);
+	assert_string_equal(records(), "member-join web-1:alive\nmember-update web-1:alive");
+}
+
 static void unrest_is_told_after_three_seconds(void **state)
 {
 	(void)state;
@@ -535,6 +556,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(types_are_lists_without_blanks),
 		TEST(subscriptions_are_judged),
+		TEST(a_member_that_moves_also_joins),
 		TEST(a_change_is_told_after_a_second_of_quiet),
 		TEST(unrest_is_told_after_three_seconds),
 		TEST(only_the_net_change_is_told),
