@@ -342,6 +342,18 @@ run wait 'members>=3' --for 60s
 check "what is wanted is reached" exits 0
 check "said with how it is" grep -q "^reached in [0-9.]*s: 3 members are alive" "$tmp/err"
 check "it was woken by a change" grep -q '"kith.changes", "body": {"from": 5, "kinds": \["member"\], "wait_ms": [0-9]*}' "$tmp/log"
+waits_ms() { # PATTERN FLAG...
+	pattern=$1
+	shift
+	run wait 'members>=3' "$@"
+	grep "\"wait_ms\": $pattern}" "$tmp/log"
+}
+fake "$tmp/wait.json"
+check "a long --timeout extends the wait" waits_ms '[45].....' --timeout 500s
+fake "$tmp/wait.json"
+check "a short one leaves it at 30s" waits_ms '[23]....' --timeout 9s
+fake "$tmp/wait.json"
+check "--for overrides both" waits_ms '[56]....' --timeout 500s --for 60s
 run wait 'members < 3' --for 0s
 check "time over is a no" exits 1
 check "and says how it is" grep -q "not reached in [0-9.]*s: 3 members are alive" "$tmp/err"

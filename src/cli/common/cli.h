@@ -80,5 +80,7 @@ void kith_cli_report(struct kith_cli *c);
 /* Words for a person, to stderr; nothing with --quiet or --json. */
 void kith_cli_say(struct kith_cli *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Returns the time limit of a wait that has no --for. */
+int64_t kith_cli_wait_ms(const struct kith_cli *c);
 
 #endif
