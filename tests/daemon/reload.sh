@@ -23,6 +23,15 @@ claim_exit "a second reload still asks for the restart" 0 "needs restart: timing
 reload
 check "a change that was taken back needs none" test "$out" = reloaded
 
+mkdir "$tmp/conf.d"
+printf '[service.web]\nport = 80\n' >"$conf"
+printf '[service.web]\nid = web-2\nport = 81\n' >"$tmp/conf.d/new.conf"
+"$kithd" --check -c "$conf" --state "$tmp/a" --socket "$tmp/a.sock" 2>"$tmp/warnings"
+check "a check warns of a replaced instance" grep new.conf "$tmp/warnings"
+reload
+check "a reload prints the same warnings" test "$out" = "$(cat "$tmp/warnings" && echo reloaded)"
+rm -r "$tmp/conf.d"
+
 long=$(printf '%0300d' 0)
 ask a -q tag set --persist "kept=$long"
 printf '[node]\ntag = big=%s\n' "$long" >"$conf"

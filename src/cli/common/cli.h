@@ -77,6 +77,8 @@ enum kith_exit kith_cli_append(struct kith_cli *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Prints the failure where it belongs. */
 void kith_cli_report(struct kith_cli *c);
+/* Prints lines to stderr, even with --quiet. */
+void kith_cli_warn(struct kith_cli *c, const char *text);
 /* Words for a person, to stderr; nothing with --quiet or --json. */
 void kith_cli_say(struct kith_cli *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

@@ -574,6 +574,8 @@ void kith_native_reload(struct kith_request *r)
 	}
 	kith_reply_ok(r);
 	kith_write_key_text(&r->w, "message", said.text);
+	if (r->s->reload_warnings != NULL)
+		kith_write_key_text(&r->w, "warnings", r->s->reload_warnings);
 	kith_reply_end(r);
 }
 
