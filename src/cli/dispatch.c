@@ -44,6 +44,8 @@ static enum kith_exit apply(struct kith_cli *c, const struct kith_args *a)
 	c->quiet |= kith_args_has(a, "quiet");
 	c->verbose |= kith_args_has(a, "verbose");
 	c->socket = socket != NULL ? socket : kith_default_socket_init(&c->default_socket);
+	c->socket_flag = socket;
+	c->via_flag = kith_args_get(a, "via");
 	c->passphrase = kith_args_get(a, "passphrase");
 	if (color == NULL || strcmp(color, "auto") == 0)
 		c->color = auto_color(c->out);

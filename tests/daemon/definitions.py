@@ -336,12 +336,12 @@ def one_bad_file_changes_nothing(w):
 def a_misplaced_file_is_pointed_to_the_flag(w):
     write_files(w, "conf.d", {"web.json": "{}"})
     for words in ["conf.d/web.json"], ["conf.d"], ["a.json", "b.json"], ["web.hcl"]:
-        assert "kith register --file" in w.kith("register", *words, code=2)
+        assert re.search(r"kith register --socket \S+ --file", w.kith("register", *words, code=2))
     assert "api.json is registered" in w.kith("register", "api.json:80")
     w.kith("reload")
     until(lambda: re.search("web.json.*kith register --file", w.kithd.log()))
     write_files(w, "conf.d", {"web.conf": '{"service": {}}'})
-    assert "kith register --file" in w.kith("reload", code=78)
+    assert re.search(r"kith register --socket \S+ --file", w.kith("reload", code=78))
     (w.home / "conf.d/web.conf").unlink()
 
 

@@ -32,7 +32,7 @@ until_true shows web '"output":""' || exit 99
 ask a -q drain
 release 'echo no database; exit 2'
 try check
-claim_exit "kith check qualifies the result of a drained service" 0 "kith undrain --wait"
+claim_exit "kith check qualifies the result of a drained service" 0 "kith undrain --socket $tmp/a.sock --wait"
 ask a -q undrain
 check "an undrain does not trust an earlier result" holds 'web==0'
 check "the check runs at once" until_true shows web 'no database'

@@ -60,7 +60,7 @@ check "and nothing is logged of it" test "$(grep -c ' node=b' "$tmp/a.log")" -eq
 start b -o "network.listen=$listen_b"
 check "it is back" until_true listed alive
 
-suggested=$(sed -n 's/.*kith release \([^ ]*\).*/\1/p' "$tmp/why.out")
+suggested=$(sed -n 's/.*kith release --socket [^ ]* \([^ ]*\).*/\1/p' "$tmp/why.out")
 check "it is released" ask a release "$suggested"
 check "and that is logged" until_true logged a 'member\.released node=b .*is=alive'
 check "it is as anybody" until_true sees a alive b

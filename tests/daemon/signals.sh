@@ -25,7 +25,7 @@ check "and the new tag is known elsewhere" until_true has_tag role=db
 
 ask a tag set shelf=7 2>"$tmp/tag.out"
 check "kith tag says what is new" grep -q '^shelf=7 is new$' "$tmp/tag.out"
-check "and the undo" grep -q '^To undo: kith tag unset shelf$' "$tmp/tag.out"
+check "and the undo" grep -q "^To undo: kith tag unset shelf --socket $tmp/a.sock$" "$tmp/tag.out"
 check "the tag is known elsewhere" until_true has_tag "role=db shelf=7"
 ask a reload >/dev/null 2>&1
 check "a reload keeps it" test $? -eq 0 -a -n "$(ask a members a --plain | grep 'role=db shelf=7')"

@@ -48,6 +48,7 @@ struct kith_cli {
 	char socket_buf[256];
 	struct kith_default_socket default_socket; /* empty with --socket */
 	struct kith_ssh *via;  /* the session through which calls reach kithd; borrowed; or NULL */
+	const char *via_flag, *socket_flag; /* the values of --via and --socket; borrowed; or NULL */
 	const char *passphrase; /* file with that of the authority, "-": standard input; or NULL */
 	const char *idempotency_key; /* borrowed; or NULL */
 	bool names_member;     /* the next successful call through --via sets `member` */
@@ -75,6 +76,8 @@ void kith_cli_keep_document(struct kith_cli *c, const struct kith_reply *reply);
 /* Appends to the message of the recorded failure, and returns its exit code. */
 enum kith_exit kith_cli_append(struct kith_cli *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Prints a line, and adds --via and --socket to each command in it that is meant for this member. */
+void kith_cli_print_hint(const struct kith_cli *c, FILE *f, const char *line);
 /* Prints the failure where it belongs. */
 void kith_cli_report(struct kith_cli *c);
 /* Prints lines to stderr, even with --quiet. */

@@ -167,7 +167,8 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	fprintf(c->out, "%s  verdict       %s\n", indent,
 		kith_clean(kith_reply_text(r, r->root, "message", "?"), clean, sizeof(clean)));
 	if (*hint != '\0' && *indent == '\0') {
-		fprintf(c->out, "  next          %s\n", kith_clean(hint, clean, sizeof(clean)));
+		fputs("  next          ", c->out);
+		kith_cli_print_hint(c, c->out, kith_clean(hint, clean, sizeof(clean)));
 		kith_init_system_amend(c, c->out, 16, hint);
 	}
 	walk = kith_value_walk(kith_reply_get(r->root, "namesakes"));

@@ -101,6 +101,40 @@ static void guesses(void **state)
 	}
 }
 
+static void hints_address_the_named_member(void **state)
+{
+	static const struct {
+		const char *via, *socket, *hint, *printed; /* NULL: the hint is unchanged */
+	} rows[] = {
+		{NULL, NULL, "To undo: kith deregister web", NULL},
+		{"root@b", NULL, "To undo: kith deregister web", "To undo: kith deregister web --via root@b"},
+		{"b", "/a b", "To undo: kith undrain", "To undo: kith undrain --via b --socket '/a b'"},
+		{"b", NULL, "To undo: kith undrain -- -x", "To undo: kith undrain --via b -- -x"},
+		{"b", NULL, "kith tag set 'a=kith reload'", "kith tag --via b set 'a=kith reload'"},
+		{NULL, "/s", "To end it early: kith chaos off", "To end it early: kith chaos --socket /s off"},
+		{"b", NULL, "see kith status; then: kith reload",
+		 "see kith status --via b; then: kith reload --via b"},
+		{"b", NULL, "on that host: kith undrain ID, or kith undrain", NULL},
+		{"b", NULL, "run on each other host: kith release b", NULL},
+		{"b", NULL, "on that host: start it; or: kith forget c",
+		 "on that host: start it; or: kith forget --via b c"},
+		{"b", NULL, "see kith help drain", NULL},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		char text[128] = "";
+		struct kith_cli c = {.err = fmemopen(text, sizeof(text), "w"),
+				     .via_flag = rows[i].via, .socket_flag = rows[i].socket};
+
+		assert_non_null(c.err);
+		kith_cli_say(&c, "%s", rows[i].hint);
+		assert_int_equal(fclose(c.err), 0);
+		text[strcspn(text, "\n")] = '\0';
+		assert_string_equal(text, rows[i].printed != NULL ? rows[i].printed : rows[i].hint);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -108,6 +142,7 @@ int main(void)
 		cmocka_unit_test(flags_do_not_collide),
 		cmocka_unit_test(names_are_unique_and_groups_hang_together),
 		cmocka_unit_test(guesses),
+		cmocka_unit_test(hints_address_the_named_member),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
