@@ -91,7 +91,7 @@ enum MHD_Result kith_httpd_check_head(struct MHD_Connection *mhd, const char *ve
 
 void kith_httpd_hide_arguments(const char *target)
 {
-	char *mark = MHD_VERSION < 0x00097400 ? strchr(target, '?') : NULL;
+	char *mark = MHD_VERSION < 0x00097400 ? strchr((char *)(uintptr_t)target, '?') : NULL;
 
 	if (mark != NULL)
 		mark[1] = '\0';

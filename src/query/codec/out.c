@@ -163,7 +163,8 @@ static void pack_text(struct kith_writer *w, const char *text, size_t len)
 	msgpack_packer pk = packer(w);
 
 	if (kith_utf8_is_text(p, len)) {
-		msgpack_pack_str_with_body(&pk, text, len);
+		msgpack_pack_str(&pk, len);
+		msgpack_pack_str_body(&pk, text, len);
 		return;
 	}
 	msgpack_pack_str(&pk, clean_len(p, len));

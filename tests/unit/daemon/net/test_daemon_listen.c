@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#define _GNU_SOURCE /* unshare */
+#define _GNU_SOURCE 1 /* unshare */
 #include "daemon/net/listen.h"
 #include "base/addr.h"
 #include "host/sockaddr.h"
