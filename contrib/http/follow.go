@@ -38,7 +38,7 @@ func call(method, path, body string, read func(io.ReadCloser)) bool {
 	request, _ := http.NewRequest(method, "http://kith/kith/v1"+path, strings.NewReader(body))
 	response, err := kithd.Do(request)
 	if err != nil {
-		log.Print(err)
+		log.Printf("%v; kithd must run, with a group of this user in control.app-group", err)
 		return false
 	}
 	defer response.Body.Close()

@@ -6,12 +6,14 @@ const { text } = require("node:stream/consumers");
 const { setTimeout: sleep } = require("node:timers/promises");
 
 const socketPath = process.env.KITH_HTTP_SOCKET ?? "/run/kith/http-app.sock";
+const cure = "kithd must run, with a group of this user in control.app-group";
 
 async function call(method, path, body) {
   const response = await new Promise((resolve, reject) => {
     const request = http.request({ socketPath, method, path: "/kith/v1" + path }, resolve);
     request.setTimeout(45000, () => request.destroy()); // three of kithd's heartbeats
-    request.on("error", reject).end(JSON.stringify(body));
+    request.on("error", (error) => reject(new Error(`${error.message}; ${cure}`)));
+    request.end(JSON.stringify(body));
   });
   if (response.statusCode !== 200) throw new Error(await text(response));
   return response.setEncoding("utf8");

@@ -13,6 +13,7 @@ import time
 from urllib.parse import quote
 
 SOCKET = os.environ.get("KITH_HTTP_SOCKET", "/run/kith/http-app.sock")
+CURE = "kithd must run, with a group of this user in control.app-group"
 
 
 def call(method: str, path: str, body: object = None) -> http.client.HTTPResponse:
@@ -20,7 +21,7 @@ def call(method: str, path: str, body: object = None) -> http.client.HTTPRespons
     kithd.sock = socket.socket(socket.AF_UNIX)
     kithd.sock.settimeout(45)  # three of kithd's heartbeats
     if error := kithd.sock.connect_ex(SOCKET):
-        raise OSError(f"{SOCKET}: {os.strerror(error)}; start kithd, or set KITH_HTTP_SOCKET")
+        raise OSError(f"{SOCKET}: {os.strerror(error)}; {CURE}")
     kithd.request(method, "/kith/v1" + path, json.dumps(body) if body else None)
     response = kithd.getresponse()
     if response.status != 200:

@@ -19,10 +19,22 @@ from interop import PATIENCE_S, until
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "contrib/http"
 
 
+def names_the_missing_setting(d, command):
+    with open(d.home / "err", "w") as err:
+        program = subprocess.Popen([*command, "web", "8080", "db"], stderr=err,
+                                   env={**os.environ, "KITH_HTTP_SOCKET": d.home / "absent.sock"})
+    try:
+        until(lambda: "control.app-group" in (d.home / "err").read_text())
+    finally:
+        program.kill()
+        program.wait()
+
+
 def run(d, *command, pause_s=0):
     def shows(line):
         until(lambda: (d.home / "out").read_text().splitlines()[-1:] == [line])
 
+    names_the_missing_setting(d, command)
     d.kith("register", "db:1", "--id", "one")
     with open(d.home / "out", "w") as out:
         program = subprocess.Popen([*command, "web", "8080", "db"], stdout=out,
