@@ -14,10 +14,10 @@ check "the libraries install" make -C "${top_builddir:?}" DESTDIR="$tmp/root" \
 	install-libLTLIBRARIES install-kithincludeHEADERS install-pkgconfigDATA
 pc_dir=$(dirname "$(find "$tmp/root" -name libkith.pc)")
 lib_dir=$(dirname "$(find "$tmp/root" -name libkith.la)")
-build() { # NAME LIBRARY
+build() { # NAME LIBRARY [ARGUMENTS]
 	flags=$(PKG_CONFIG_PATH=$pc_dir PKG_CONFIG_SYSROOT_DIR=$tmp/root pkg-config --static --cflags --libs "$2")
 	# shellcheck disable=SC2086 # lists of flags
-	$CC -Wall -Wextra -Wno-missing-field-initializers -Werror ${SANITIZER:+-fsanitize=$SANITIZER} -o "$tmp/$1" "$examples/$1.c" $flags \
+	$CC -Wall -Wextra -Wno-missing-field-initializers -Werror ${SANITIZER:+-fsanitize=$SANITIZER} -o "$tmp/$1" "$examples/$1.c" ${3-} $flags \
 		-Wl,-rpath,"$lib_dir"
 }
 check "member.c builds" build member libkith
@@ -29,6 +29,25 @@ check "kith-agent(3) shows it" diff -u "$examples/member.c" "$tmp/shown"
 sed -n '/^\.Sh EXAMPLES/p; /^\.Ss Following the live peers/,$p' "$top_srcdir/man/kith-client.3" >"$tmp/page"
 shown "$tmp/page" >"$tmp/shown"
 check "kith-client(3) shows peers.c" diff -u "$examples/peers.c" "$tmp/shown"
+sed -n '/^\.Sh EXAMPLES/p; /^\.Ss Reading user events/,$p' "$top_srcdir/man/kith-agent.3" >"$tmp/page"
+check "kith-agent(3) shows the loop of events.c" test \
+	"$(shown "$tmp/page")" = "$(sed -n '/^static/,/^}/p' "$examples/events.c")"
+
+# An event expires only after an hour, so a wrapper marks the event "old" as expired.
+cat >"$tmp/expire.c" <<'C'
+#include <kith/broadcast.h>
+#include <string.h>
+__typeof__(kith_node_user_event_next) __real_kith_node_user_event_next;
+int __wrap_kith_node_user_event_next(const struct kith_node *n, uint64_t after, struct kith_broadcast *e)
+{
+	const int got = __real_kith_node_user_event_next(n, after, e);
+
+	if (got == 1 && e->content.name.len == 3 && memcmp(e->content.name.p, "old", 3) == 0)
+		e->expired = true;
+	return got;
+}
+C
+check "events.c builds" build events libkith "$tmp/expire.c -Wl,--wrap=kith_node_user_event_next"
 
 spawn() { # NAME ARGUMENT...
 	program=$1
@@ -81,5 +100,15 @@ check "and stores it" until_true is_renewed
 check "member is revoked" signed revoke one
 end_of member
 check "and ends" test "$ended" -eq 1
+
+signed admit three -q --seed "$listen_a" | "$kith" join - -q --state "$tmp/three" --config "$tmp/conf"
+spawn events "$tmp/three" 127.0.0.1:0
+check "events joins" ask a wait 'member three alive'
+ask a -q event other --filter a
+ask a -q event own --filter three
+ask a -q event old
+ask a -q event all
+check "it gets an event without a filter" prints events '^all$'
+check "and its own, but no expired one and none for another host" test "$(xargs <"$tmp/events.log")" = "own all"
 
 done_testing
