@@ -216,7 +216,8 @@ for package in 'kithd_*.deb' old.deb; do
 	check "the archive still runs that member" runs_from /usr/local
 done
 check "the packages name the archive that would hide them" on systemd '
-	dpkg -i kith_*.deb 2>log; grep hides log; not dpkg -i kithd_*.deb 2>log; grep "install --remove" log'
+	dpkg -i kith_*.deb 2>log; grep hides log; not dpkg -i kithd_*.deb 2>log; grep "install --remove" log
+	grep "systemctl start kithd" log'
 need "an old package installs beside it, and is upgraded and purged" on systemd '
 	dpkg -i old.deb; dpkg -i kithd_*.deb 2>log; grep hides log; dpkg --purge kithd'
 check "the archive is unharmed" runs_from /usr/local
