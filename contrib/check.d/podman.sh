@@ -10,11 +10,29 @@
 . "${top_srcdir:?}/tests/install/lib.sh"
 : "${cache:?}" "${work:?}"
 
+[ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
+
+# The hosts that the workstation admits. They boot before the engine makes the cgroups read-only.
+new_host fresh
+cp "$cache"/packages/*.deb "$work/fresh/root"
+# shellcheck disable=SC2016 # the host expands it
+need "a host gets systemd, ssh and kith" prepare fresh '
+	cd /root; printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
+	apt-get install -y --no-install-recommends systemd openssh-server ./*.deb; rm /usr/sbin/policy-rc.d
+	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys
+	echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts; : >/etc/machine-id'
+for n in 1 2; do
+	new_host web-$n fresh
+	boot web-$n 1$n /lib/systemd/systemd
+	need "web-$n runs sshd" until_true on web-$n 'systemctl is-active ssh'
+done
+new_host laptop
+boot laptop 10 sleep infinity
+
 . "$top_srcdir/tests/install/engine.sh"
 containerfile=$top_srcdir/contrib/container/Containerfile
 
 import_base() { tar -c -C "$cache/base" . | engine import - "$(sed -n 's/^FROM //p' "$containerfile")"; }
-[ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
 need "the base image is imported" import_base
 # Only Docker's image format keeps the health check. A build step in a chroot needs no cgroup.
 need "the image builds" engine build --format docker --isolation chroot --pull=never -t kith \
@@ -49,4 +67,19 @@ engine rm web >/dev/null
 check "a new container with the same volume starts" start_web other
 check "and is the same member" has_members 2
 engine rm -af >/dev/null
+
+# Runs the manual's own lines.
+as_workstation() (
+	# shellcheck disable=SC2317 # the manual calls it
+	podman() { shift && engine run --network "ns:$work/laptop.net" "$@" || exit; }
+	HOME=$work/fresh/root
+	cd "$work/laptop/root" || exit
+	eval "$(sed -n '/^kith() {/,/^\.Ed/{/^\.Ed/d; s/\\e/\\/; p}' "$top_srcdir/man/kith-containers.7")"
+)
+need "as a workstation, the image creates a cluster, admits two hosts and revokes one" as_workstation
+check "the authority outlasts the containers" test -s "$work/laptop/root/prod.authority"
+check "the first host runs" on web-1 'kith wait "member web-1 alive"'
+check "the second is revoked" until_true on web-2 'not systemctl is-active kithd; journalctl -u kithd | grep revoked'
+check "a package that finds a stopped member names the command that starts it" on web-1 '
+	systemctl stop kithd; dpkg -i kithd_*.deb | grep "systemctl start kithd"'
 done_testing

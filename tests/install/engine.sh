@@ -10,7 +10,7 @@ needs_tools "the image runs under an engine" podman crun
 # it sees only version 2 of the cgroups, read-only: crun does not support a mix of both versions.
 mount -t tmpfs tmpfs /run && mkdir "$work/engine" || exit 99
 mount -t cgroup2 cgroup2 /sys/fs/cgroup && mount -o remount,bind,ro /sys/fs/cgroup || exit 99
-mount -t tmpfs tmpfs "$work/engine" && trap 'umount -l "$work/engine" /dev/null; at_end' EXIT
+mount -t tmpfs tmpfs "$work/engine" && trap 'umount -l "$work/engine" /dev/null /sys/fs/cgroup; at_end' EXIT
 # crun gives the files of a container's standard streams to its user, so /dev/null must be a copy.
 cp -a /dev/null "$work/null" && mount --bind "$work/null" /dev/null && exec </dev/null || exit 99
 cat >"$work/containers.conf" <<CONF
