@@ -9,6 +9,7 @@ ci_scripts += \
 	%D%/hardening.sh \
 	%D%/headers.sh \
 	%D%/layers.sh \
+	%D%/libraries.sh \
 	%D%/man.sh \
 	%D%/man_words.py \
 	%D%/module_layers.py \
