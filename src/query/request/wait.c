@@ -129,6 +129,10 @@ bool kith_wait_for_ready(struct kith_request *r)
 	static const struct kith_wait_kind kind = {.step = step_ready};
 	const kith_us until = r->c != NULL ? r->s->host.directory->early_until : 0;
 
+	if (kith_early_holds(r->s->host.directory, r->t.now)) {
+		kith_wait(r, &kind, KITH_EARLY_RETRY_US);
+		return r->was_held = true;
+	}
 	r->was_held = !r->was_held && !kith_is_ready(r->s->host.directory);
 	if (r->was_held)
 		kith_wait(r, &kind, kith_us_max(KITH_RPC_READY_WAIT, until - r->t.now));

@@ -26,6 +26,9 @@ void kith_changes_service(struct kith_app *s, const struct kith_event *e)
 			kith_breakers_follow(&s->host.directory->routing.breakers, &record, true);
 		o = kith_routing_listed(s->host.directory, &record);
 	}
+	/* This event reports it as unreachable, so an answer to the first pings is news. */
+	if (o != NULL && kith_offer_is_pending(o))
+		kith_review_skip(s->host.directory, o);
 	kith_changes_decided(s, e, o, tripped_word(o));
 }
 
