@@ -84,7 +84,8 @@ static void push(struct kith_agent_events *q, enum kith_agent_event_kind kind, c
 }
 
 /* Returns a message if the event shows a problem, or NULL. */
-static const char *problem_of(const struct kith_event *e, char *buf, size_t size)
+static const char *problem_of(const struct kith_node *node, const struct kith_event *e, char *buf,
+			      size_t size)
 {
 #define X(upper, lower, help) help,
 	static const char *const events[] = {KITH_EVENTS(X)};
@@ -108,6 +109,7 @@ static const char *problem_of(const struct kith_event *e, char *buf, size_t size
 			 kith_addr_text(&e->addr, addr, sizeof addr), drops[e->dropped]);
 		return buf;
 	case KITH_EVENT_ISOLATED:
+		return kith_node_lacks_hub(node) ? "this member reaches no hub" : events[e->kind];
 	case KITH_EVENT_DUPLICATE:
 	case KITH_EVENT_CLOCK_DIFFERS:
 		return events[e->kind];
@@ -125,7 +127,7 @@ void kith_agent_events_add(struct kith_agent_events *q, const struct kith_node *
 		[KITH_SERVICE_REMOVED] = "removed",
 	};
 	char buf[256];
-	const char *problem = problem_of(e, buf, sizeof buf);
+	const char *problem = problem_of(node, e, buf, sizeof buf);
 	struct kith_member m;
 	uint32_t at;
 

@@ -70,7 +70,7 @@
 	X(CHECK_UNHEALTHY, "check.unhealthy", WARN, "a check of the whole host fails or warns") \
 	X(CHECK_SKIPPED, "check.skipped", WARN, "a health check could not run; it keeps its state") \
 	X(NODE_STARTED, "node.started", INFO, "this host signed its record with a new epoch") \
-	X(NODE_ISOLATED, "node.isolated", WARN, "many members failed at once; this host may be cut off") \
+	X(NODE_ISOLATED, "node.isolated", WARN, "many members or all hubs failed; this host may be cut off") \
 	X(NODE_REJOINED, "node.rejoined", INFO, "no longer isolated") \
 	X(NODE_DUPLICATE, "node.duplicate", ERROR, \
 	  "another process uses this identity, or old state was restored") \

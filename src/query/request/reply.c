@@ -40,6 +40,8 @@ void kith_write_envelope(struct kith_request *r, bool is_ok)
 	kith_write_key_u64(&r->w, "index", r->index != 0 ? r->index : r->s->host.directory->index);
 	kith_write_key_age_ms(r, "age_ms", view.answered);
 	kith_write_key_bool(&r->w, "isolated", view.isolated);
+	if (kith_node_lacks_hub(r->s->host.node))
+		kith_write_key_bool(&r->w, "lacks_hub", true);
 	if (!kith_is_ready(r->s->host.directory))
 		kith_write_key_bool(&r->w, "ready", false);
 }

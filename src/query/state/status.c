@@ -67,6 +67,8 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 		kith_text_str(t, "this host's certificate has expired");
 	} else if (state == KITH_CALL_STATE_ISOLATED && s->expiries.dropped > failed) {
 		kith_text_str(t, "members were dropped because their certificates have expired");
+	} else if (state == KITH_CALL_STATE_ISOLATED && kith_node_lacks_hub(s->app->host.node)) {
+		kith_text_str(t, "this host reaches no hub");
 	} else if (state != KITH_CALL_STATE_DEGRADED) {
 		kith_text_str(t, sentences[state]);
 	} else if (failed > 0) {

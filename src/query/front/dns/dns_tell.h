@@ -18,6 +18,7 @@
 	X(TYPE, "type", "it has no record of the requested type") \
 	X(LIMIT, "limit", "the answer is full, or has reached dns.max-addresses") \
 	X(GONE, "gone", "its host failed, left, or is unconfirmed or quarantined") \
+	X(UNREACHABLE, "unreachable", "this host has no direct path to its host") \
 	X(DRAINED, "drained", "it is in maintenance") \
 	X(CRITICAL, "critical", "its checks fail") \
 	X(SILENT, "silent", "its host did not answer this host's last probe") \

@@ -11,12 +11,15 @@ const LOOKS = {
 	alone: "wait", leaving: "wait", degraded: "warn", suspect: "warn", warning: "warn", isolated: "bad",
 	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", silent: "bad",
 	left: "off", drained: "off", absent: "off", overdue: "bad", offline: "off", replaced: "off", departed: "off",
+	unreachable: "off", unknown: "wait",
 };
+const PATHS = {pending: "testing", nat: "behind NAT", relayed: "via relay", none: "no hub"};
 const REASONS = {
 	left: "the host left or shut down", failed: "the host failed",
 	unconfirmed: "the host is reported as failed", silent: "the host does not answer probes",
 	ejected: "ejected after failed requests", quarantined: "the host failed too often",
 	departed: "the host shut down", offline: "the host announced its stop", replaced: "the host was replaced",
+	unreachable: "no direct path from here",
 };
 const by = id => document.getElementById(id);
 let chosen = null; /* name of the member that is looked at, and from; null: this host */
@@ -89,7 +92,8 @@ const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
 const part = (n, all, one) => `${n.toLocaleString("en")} of ${count(all, one)}`;
 const some = (all, n) => all.length > n ? [...all.slice(0, n), `and ${all.length - n} more`] : all;
-const state = m => m.quarantined_ms ? "quarantined" : m.absence || m.state;
+const state = m => m.quarantined_ms ? "quarantined" : m.reach === "none" ? "unknown" : m.absence || m.state;
+const path = m => [m.rtt_us !== null && trip(m.rtt_us), PATHS[m.reach]].filter(t => t).join(", ");
 const stateOf = s => s.usable ? s.health
 	: ["failed", "left", "unconfirmed", "quarantined"].includes(s.reason) ? "absent" : s.reason;
 
@@ -259,8 +263,9 @@ function drawMap(members, origin) {
 const problem = p => make("li", {class: p.note ? "wait" : "warn"},
 	(p.member ? p.member + ": " : "") + p.message, " ", ...p.hint ? [make("kbd", {}, p.hint)] : []);
 
-const share = c => c.retired === c.instances ? "absent"
-	: c.usable + c.retired === c.instances ? "passing" : c.usable ? "warning" : "critical";
+const excused = c => c.retired + (c.unreachable || 0);
+const share = c => excused(c) === c.instances ? "absent"
+	: c.usable + excused(c) === c.instances ? "passing" : c.usable ? "warning" : "critical";
 
 /* Returns the worst first. A service that fails open counts critical instances as usable, but has lost all. */
 async function askLost(counts) {
@@ -268,7 +273,7 @@ async function askLost(counts) {
 		: await ask("services", {limit: LIMIT, filter: "state=critical meta.kith-fail-open=true"});
 	const open = new Set(services.filter(s => s.usable).map(s => s.name));
 	return counts.map(c => open.has(c.name) ? {...c, usable: 0, failsOpen: true} : c)
-		.filter(c => c.usable + c.retired < c.instances)
+		.filter(c => c.usable + excused(c) < c.instances)
 		.sort((a, b) => a.usable / a.instances - b.usable / b.instances);
 }
 
@@ -328,8 +333,9 @@ async function drawMember(s) {
 	}
 	const {member: m, message, hint, why} = await ask("why/" + encodeURIComponent(chosen));
 	drawFacts(m.name, state(m), message + (hint ? "\n" + hint : ""), {Zone: m.zone, Address: m.addrs.join(" "),
-		"Round trip": m.rtt_us === null ? "" : trip(m.rtt_us), "Last seen": m.self ? "" : ago(m.seen_age_ms),
-		[state(m)]: "for " + span(m.state_age_ms), Certificate: "until " + m.certificate_not_after.slice(0, 10)}, why);
+		"Round trip": path(m), "Last seen": m.self ? "" : ago(m.seen_age_ms),
+		[state(m)]: m.reach !== "none" && "for " + span(m.state_age_ms),
+		Certificate: "until " + m.certificate_not_after.slice(0, 10)}, why);
 }
 
 function drawMembers({members, total}) {
@@ -343,7 +349,7 @@ function drawMembers({members, total}) {
 		const [word, , ...cells] = row.children;
 		put(word, state(m), shape(state(m)), state(m));
 		row.className = m.name === chosen ? "chosen" : "";
-		[m.zone, m.self ? "this host" : m.rtt_us === null ? "" : trip(m.rtt_us), m.self ? "" : ago(m.seen_age_ms),
+		[m.zone, m.self ? "this host" : path(m), m.self ? "" : ago(m.seen_age_ms),
 			m.addrs[0] || "", Object.entries(m.tags).map(t => t.join("=")).join(" "), m.version]
 			.forEach((text, i) => put(cells[i], text));
 	});

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/reach.h"
+#include "base/addr.h"
+
+const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m)
+{
+	if (kith_node_mesh(node) == KITH_MESH_FULL || m->status == KITH_STATUS_FAILED ||
+	    m->status == KITH_STATUS_LEFT)
+		return NULL;
+	switch (kith_node_reach(node, &m->mid)) {
+	case KITH_REACH_DIRECT:
+		return "direct";
+	case KITH_REACH_PENDING:
+		return "pending";
+	case KITH_REACH_INBOUND:
+		return "nat";
+	default:
+		return kith_node_lacks_hub(node) ? "none" : "relayed";
+	}
+}
+
+bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_seed seed;
+
+	if (kith_node_mesh(node) == KITH_MESH_FULL)
+		return true;
+	for (uint32_t cursor = 0; kith_node_seeds(node, &cursor, &seed);)
+		if (kith_addr_is_among(&seed.addr, m->addrs, m->addr_count))
+			return true;
+	return false;
+}

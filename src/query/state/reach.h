@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: ISC */
+/* query/state/reach.h: describes the paths of a partial mesh for the member list and the diagnosis. */
+#ifndef KITH_QUERY_STATE_REACH_H
+#define KITH_QUERY_STATE_REACH_H
+
+#include <kith/mesh.h>
+
+/* Ends a hint in a full mesh. */
+#define KITH_MESH_CURE "set network.mesh = partial on all hosts; see kith-networks(7)"
+
+/* Returns the field "reach" of a member, or NULL in a full mesh and for an absent member. */
+const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m);
+/* Returns whether this host must reach m directly. In a partial mesh, that holds only for seeds. */
+bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m);
+
+#endif
