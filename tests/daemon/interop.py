@@ -341,7 +341,7 @@ def an_emptied_cache_returns_its_memory(d):
         d.json(f"/kith/v1/services/cached{i}", {"name": "cached", "port": 80}, "PUT")
         d.ask("/v1/health/service/cached")
     full_kb = private_kb()
-    until(lambda: private_kb() < full_kb - 3000)
+    until(lambda: private_kb() < full_kb - 6000)
 
 
 CASES = [

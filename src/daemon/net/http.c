@@ -8,7 +8,6 @@
 #include "daemon/net/control.h"
 #include "daemon/net/http_admit.h"
 #include "daemon/net/http_head.h"
-#include "daemon/runtime/trim.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
 #include "query/front/consul/consul.h"
@@ -469,15 +468,14 @@ static void on_connection(void *cls, struct MHD_Connection *mhd, void **context,
 
 /* --- turns of the loop ----------------------------------------------------------------------- */
 
-void kith_httpd_flush(struct kith_httpd *h)
+bool kith_httpd_flush(struct kith_httpd *h)
 {
 	struct kith_http_call *c;
-	bool has_news = false;
+	bool has_news = false, has_emptied;
 
 	if (h == NULL)
-		return;
-	if (kith_http_tick(h->http, kith_control_time()))
-		kith_trim_memory();
+		return false;
+	has_emptied = kith_http_tick(h->http, kith_control_time());
 	for (; (c = kith_http_ready(h->http)) != NULL; has_news = true) {
 		struct exchange *e = c->user;
 
@@ -489,6 +487,7 @@ void kith_httpd_flush(struct kith_httpd *h)
 	}
 	if (has_news)
 		run(h);
+	return has_emptied;
 }
 
 kith_us kith_httpd_deadline(const struct kith_httpd *h)

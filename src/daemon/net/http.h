@@ -44,8 +44,8 @@ KITH_MUST_USE int kith_httpd_start(struct kith_httpd **out, struct kith_host *ho
 void kith_httpd_stop(struct kith_httpd **h);
 
 /* Once at the end of each turn of the loop: time passes, and answers go out. h may be NULL, here and
- * below. */
-void kith_httpd_flush(struct kith_httpd *h);
+ * below. Returns true if the cache of answers has just emptied. */
+bool kith_httpd_flush(struct kith_httpd *h);
 kith_us kith_httpd_deadline(const struct kith_httpd *h);
 /* No answer is still to be sent. */
 bool kith_httpd_is_flushed(const struct kith_httpd *h);

@@ -35,9 +35,10 @@ void kith_httpd_stop(struct kith_httpd **h)
 	*h = NULL;
 }
 
-void kith_httpd_flush(struct kith_httpd *h)
+bool kith_httpd_flush(struct kith_httpd *h)
 {
 	(void)h;
+	return false;
 }
 
 kith_us kith_httpd_deadline(const struct kith_httpd *h)
