@@ -270,6 +270,7 @@ void truth_ask_early(struct truth *t, uint32_t host, kith_us long_us)
 	name = owner->offers[c->world.steps / c->count % owner->offer_count].name;
 	kith_directory_init(&d, c->nodes[host].node, &kith_alloc_libc, CLUSTER_UNIX_MS);
 	d.early_node = c->nodes[host].node;
+	d.early_until = KITH_NEVER; /* no wait runs out */
 	if (kith_early_prepare(&d, KITH_NAME_SERVICE, kith_bytes_of(name), 0) ==
 	    KITH_EXPEDITED_ALL) {
 		c->early_answers++;
