@@ -51,6 +51,7 @@ check "the marks that were not reached are" has 'marks: reached ' "$tmp/out"
 check "the last line sums up" has 'swarm: 2 seeds passed, ' "$tmp/out"
 "$sim" swarm --clear --life --seed 25 --count 4 --log >"$tmp/out" 2>&1
 check "unready hosts give early answers" grep -q ' [1-9][0-9]* early answers' "$tmp/out"
+check "an early answer awaits the greetings of a partial mesh" "$sim" swarm --clear --life --partial --seed 132
 first=$(hash_of 7)
 check "a run has a hash" test -n "$first"
 check "the same seed is the same run" test "$(hash_of 7)" = "$first"
