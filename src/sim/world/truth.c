@@ -82,9 +82,20 @@ static void follow_host(struct truth *t, uint32_t i)
 		t->others_ran_at = t->c->world.now;
 }
 
+/* Without a valid hub, the sites of a partial mesh are partitioned. The last host has all seeds. */
+static bool lacks_hub(const struct cluster *c)
+{
+	const uint32_t seeds = c->nodes[c->count - 1].seed_hosts;
+
+	for (uint32_t i = 0; c->opts.is_mesh_partial && i < CLUSTER_SEEDS_MAX; i++)
+		if ((seeds >> i & 1) != 0 && reach_is_sound(c, i))
+			return false;
+	return c->opts.is_mesh_partial;
+}
+
 static void follow_all(struct truth *t, kith_us long_us)
 {
-	follow(t, &t->sound_since, long_us != KITH_NEVER);
+	follow(t, &t->sound_since, long_us != KITH_NEVER && !lacks_hub(t->c));
 	t->long_us = long_us != KITH_NEVER ? long_us : t->long_us;
 	for (uint32_t i = 0; i < t->c->count; i++)
 		follow_host(t, i);
