@@ -96,8 +96,7 @@ void kith_breaker_advance(struct kith_breaker *b, kith_us now)
 		enter(b, now, KITH_BREAKER_CLOSED, UNUSED_S, "the trial got no report");
 }
 
-/* Gossip may skip the record that ended a run. The same health with a later start reveals that gap.
- */
+/* Gossip may skip the record that ended a run. The same health with a later start reveals that gap. */
 bool kith_breaker_is_new_run(const struct kith_breaker_run *was, const struct kith_breaker_run *is)
 {
 	if (is->was_out)

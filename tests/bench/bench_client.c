@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* bench_client SERVICE PID: prints the processor time of lookups, and of kithd for a change, in us.
- */
+/* bench_client SERVICE PID: prints the processor time of lookups, and of kithd for a change, in us. */
 #include "base/check.h"
 
 #include <kith/client.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Reads the comment of former cluster keys from any text. Printing and reading it again keeps it.
- */
+/* Reads the comment of former cluster keys from any text. Printing and reading it again keeps it. */
 #include <config.h>
 
 #include "base/check.h"

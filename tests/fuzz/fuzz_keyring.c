@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Bytes as the state file rotation, less its checksum, and as an announcement that is signed here.
- */
+/* Bytes as the state file rotation, less its checksum, and as an announcement that is signed here. */
 #include "base/check.h"
 #include "base/crc.h"
 #include "base/cur.h"

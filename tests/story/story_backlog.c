@@ -210,8 +210,7 @@ static void halt(struct cluster *c)
 	cluster_crash(c, OWNER);
 }
 
-/* Members keep the services of a restarting host in their answers, so its last changes must arrive.
- */
+/* Members keep the services of a restarting host in their answers, so its last changes must arrive. */
 static void stop_after_a_drain(uint32_t hosts, uint32_t count, bool is_lost, uint64_t seed)
 {
 	struct cluster *c = open_cluster(hosts, seed);

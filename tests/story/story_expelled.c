@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* A host that a scope or an heir excludes stops, and stays out of the answers. No other host stops.
- */
+/* A host that a scope or an heir excludes stops, and stays out of the answers. No other host stops. */
 #include "story/annex.h"
 #include "story/story.h"
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The fake node has no events or queries, and refuses to send any, like one that has not started.
- */
+/* The fake node has no events or queries, and refuses to send any, like one that has not started. */
 #include <kith/broadcast.h>
 #include <kith/rotation.h>
 

@@ -22,8 +22,7 @@ static const char renewer_name[] = "renewer.authority", pool_suffix[] = ".pool";
 static const char setup_hint[] = "on the host with the authority file: kith authority renewer "
 				 ">FILE; then here: kith renew --install FILE";
 
-/* Another delegate may have signed a delegation for the same key, so the id alone proves nothing.
- */
+/* Another delegate may have signed a delegation for the same key, so the id alone proves nothing. */
 static bool lists_delegation(const struct kith_signer *s)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(s->known.root, "authorities"));

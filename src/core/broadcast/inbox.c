@@ -150,8 +150,7 @@ static struct incoming *admit(struct kith_node *n, const struct kith_peer *origi
 	return q;
 }
 
-/* Repeats are free only with the right to query, because their replies come from a shared budget.
- */
+/* Repeats are free only with the right to query, because their replies come from a shared budget. */
 static bool may_repeat(struct kith_node *n, const struct kith_peer *origin)
 {
 	struct kith_event_log *log;

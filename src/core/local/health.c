@@ -14,8 +14,7 @@ void kith_health_adjust(struct kith_node *n, int by)
 	n->health->was_poor = kith_health_is_poor(n);
 }
 
-/* On a lossy link, relays and retries still save every other round, so the score alone would swing.
- */
+/* On a lossy link, relays and retries still save every other round, so the score alone would swing. */
 void kith_health_answered(struct kith_node *n, bool is_slow)
 {
 	n->health->was_poor = n->health->was_poor && is_slow;

@@ -47,8 +47,7 @@ static bool is_missing(const struct namesakes *all, bool is_of_ticket)
 	       !is_newer(all->successor[is_of_ticket], failed);
 }
 
-/* Starts are even and ends odd, so that a start comes first in a tie. A signer chooses the serial.
- */
+/* Starts are even and ends odd, so that a start comes first in a tie. A signer chooses the serial. */
 static int64_t edge_at(uint64_t unix_ms, bool is_end)
 {
 	return (int64_t)(unix_ms < INT64_MAX / 4 ? unix_ms : INT64_MAX / 4) * 2 + is_end;

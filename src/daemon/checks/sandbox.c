@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* A command shares kithd's sandbox, so kithd tests each restriction on itself before it blames it.
- */
+/* A command shares kithd's sandbox, so kithd tests each restriction on itself before it blames it. */
 #include "daemon/checks/sandbox.h"
 #include <ctype.h>
 #include <stdbool.h>

@@ -94,8 +94,7 @@ static void on_resolved(void *ctx, uint64_t index, const struct kith_addr *addrs
 		memcpy(e->addrs, addrs, count * sizeof(*addrs));
 		e->count = count;
 	}
-	/* The resolver may call back in the middle of an answer, so the loop resumes the queries.
-	 */
+	/* The resolver may call back in the middle of an answer, so the loop resumes the queries. */
 	ev_timer_stop(cache->loop, &e->wait);
 	ev_feed_event(cache->loop, &e->wait, EV_TIMER);
 }

@@ -206,8 +206,7 @@ static bool open_flow(struct kith_dns_exchange *e)
 
 /* --- repeats --------------------------------------------------------------------------------- */
 
-/* Half of the sockets are reserved for merged queries, so a flood of dead names leaves them some.
- */
+/* Half of the sockets are reserved for merged queries, so a flood of dead names leaves them some. */
 static bool has_spare_socket(const struct kith_dns_exchange *e)
 {
 	const size_t most = kith_fds_of(KITH_FDS_DNS_REPEATS, REPEAT_SOCKETS_MAX);
@@ -249,8 +248,8 @@ void kith_dns_exchange_share(struct kith_dns_exchange *e, size_t queries)
 	const bool was_early = e->copies < e->queries;
 
 	e->queries = queries;
-	if (!was_early) /* restarting the timer for each query of a flood would keep it from firing
-			 */
+	/* Restarting the timer for each query of a flood would keep it from firing. */
+	if (!was_early)
 		schedule_repeat(e);
 }
 

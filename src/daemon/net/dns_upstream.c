@@ -90,8 +90,7 @@ static void write_random(char text[KITH_DNS_MARK_LEN + 1])
 	kith_hex_write(bytes, sizeof(bytes), text);
 }
 
-/* The name is MARK.RANDOM[.suspect]. Local resolvers forward it, unlike a name in test or invalid.
- */
+/* The name is MARK.RANDOM[.suspect]. Local resolvers forward it, unlike a name in test or invalid. */
 static void probe(struct kith_dns_upstream *u, const struct kith_dns_name *suspect)
 {
 	uint8_t query[KITH_DNS_UPSTREAM_MAX];

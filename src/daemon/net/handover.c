@@ -66,8 +66,7 @@ bool kith_handover_finish(struct ev_loop *loop)
 	const kith_us now = kith_clock_now();
 
 	phase = FINISHING;
-	/* A reused descriptor looks like an open connection, and only costs the rest of the wait.
-	 */
+	/* A reused descriptor looks like an open connection, and only costs the rest of the wait. */
 	for (const struct connection *c = recent; c < recent + RECENT_MAX; c++) {
 		if (c->deadline > now && fcntl(c->fd, F_GETFD) >= 0) {
 			start_timer(loop, c->deadline - now);

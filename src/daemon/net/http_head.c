@@ -120,8 +120,7 @@ void kith_httpd_read_headers(struct MHD_Connection *mhd, struct kith_http_asked 
 
 void kith_httpd_write_headers(struct MHD_Response *r, const struct kith_http_call *c)
 {
-	/* libmicrohttpd 0.9.75 sends the last chunk even after a HEAD. This flag turns chunks off.
-	 */
+	/* libmicrohttpd 0.9.75 sends the last chunk even after a HEAD. This flag turns chunks off. */
 	if (c->request.is_head && kith_http_is_stream(c))
 		(void)MHD_set_response_options(r, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
 	if (c->type != NULL)

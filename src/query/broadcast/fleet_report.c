@@ -121,8 +121,7 @@ static bool is_counted(const uint32_t *counts, struct kith_bytes code)
 	return false;
 }
 
-/* Takes the next word off the line. Skips the codes that are counted in `omit`, which may be NULL.
- */
+/* Takes the next word off the line. Skips the codes that are counted in `omit`, which may be NULL. */
 static bool take_word(struct kith_bytes *line, const uint32_t *omit, struct kith_bytes *word)
 {
 	while (line->len > 0) {

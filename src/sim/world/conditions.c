@@ -86,8 +86,7 @@ static bool is_clean(const struct cluster *c, uint32_t from, uint32_t to, uint32
 	       is_adequate(c->net.links[c->net.hosts[from].link].shape.bytes_per_s, running);
 }
 
-/* Returns the bytes that every host must have received: all services and events, with signatures.
- */
+/* Returns the bytes that every host must have received: all services and events, with signatures. */
 static uint64_t payload_bytes(const struct cluster *c)
 {
 	enum { RECORD_BYTES = 200 };

@@ -129,8 +129,7 @@ static size_t last_after(struct kith_log_file *f, off_t offset_bytes)
 	return last;
 }
 
-/* The tail usually suffices. Its first line does not count, because the tail may begin inside it.
- */
+/* The tail usually suffices. Its first line does not count, because the tail may begin inside it. */
 size_t kith_log_file_last(struct kith_log_file *f)
 {
 	size_t last = f->size_bytes > TAIL_BYTES ? last_after(f, f->size_bytes - TAIL_BYTES) : 0;

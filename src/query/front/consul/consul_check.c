@@ -116,8 +116,7 @@ static bool can_use_tls(struct kith_value check, const struct kind *kind)
 	return kind != NULL && (kind->tls_field == NULL || is_set(check, kind->tls_field));
 }
 
-/* As in Consul, a field of another kind has no effect. Clients send the method GET with any kind.
- */
+/* As in Consul, a field of another kind has no effect. Clients send the method GET with any kind. */
 static void ignore_foreign(struct kith_value check, const struct kind *kind,
 			   char ignored[KITH_IGNORED_MAX + 1])
 {
@@ -307,8 +306,7 @@ bool kith_consul_translate_checks(struct reading *g, struct kith_value service,
 		char default_id[KITH_CHECK_ID_MAX + 1];
 		struct kith_text t;
 
-		/* Clients report to "service:ID", or "service:ID:2", without having asked for it.
-		 */
+		/* Clients report to "service:ID", or "service:ID:2", without having asked for it. */
 		kith_text_init(&t, default_id, sizeof(default_id));
 		kith_text_str(&t, "service:");
 		kith_text_mem(&t, (const char *)id.p, id.len);

@@ -159,8 +159,7 @@ static bool check_other_hosts(struct request *q)
 
 /* --- stored checks --------------------------------------------------------------------------- */
 
-/* Each is a line: the initial of its status, 'n' for the node's or 's' for the service's, its id.
- */
+/* Each is a line: the initial of its status, 'n' for the node's or 's' for the service's, its id. */
 enum { LINE_STATUS, LINE_SCOPE, LINE_ID };
 
 static bool next_line(const char **lines, struct kith_bytes *line)

@@ -61,8 +61,8 @@ bool kith_consul_is_in_zone(const struct kith_member *m, struct kith_bytes zone)
 /* --- parameters ------------------------------------------------------------------------------ */
 
 enum rule {
-	DEFAULT, /* the cluster is the default namespace and partition, and a read may ask for all
-		  */
+	/* The cluster is the default namespace and partition, and a read may ask for all. */
+	DEFAULT,
 	NONE,
 	SEGMENT,
 	LAN, /* the WAN pool can be listed, and is empty */

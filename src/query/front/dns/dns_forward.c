@@ -143,8 +143,7 @@ enum kith_dns_result kith_dns_upstream_result(struct kith_bytes reply)
 		return LDNS_RCODE_WIRE(p) == KITH_DNS_NXDOMAIN ? KITH_DNS_DENIAL : KITH_DNS_FAILURE;
 	if (LDNS_ANCOUNT(p) > 0 || LDNS_TC_WIRE(p) != 0)
 		return KITH_DNS_RECORDS;
-	/* Without either flag, an empty answer is a referral from a server that does not recurse.
-	 */
+	/* Without either flag, an empty answer is a referral from a server that does not recurse. */
 	return LDNS_AA_WIRE(p) != 0 || LDNS_RA_WIRE(p) != 0 ? KITH_DNS_DENIAL : KITH_DNS_FAILURE;
 }
 

@@ -158,8 +158,7 @@ static void a_small_backlog_pauses_briefly(void **state)
 	assert_int_equal(crossed(KITH_MSG_RECORD), 2);
 }
 
-/* Returns how often two differing digests draw a reminder, that long after a near member's event.
- */
+/* Returns how often two differing digests draw a reminder, that long after a near member's event. */
 static uint32_t reminders_after(size_t event_bytes, kith_us age_us)
 {
 	static const uint8_t bytes[LARGE_BYTES];
