@@ -68,13 +68,15 @@ check "a new container with the same volume starts" start_web other
 check "and is the same member" has_members 2
 engine rm -af >/dev/null
 
-# Runs the manual's own lines.
+# Runs the manual's own lines, with the names and addresses of this test's hosts.
 as_workstation() (
 	# shellcheck disable=SC2317 # the manual calls it
 	podman() { shift && engine run --network "ns:$work/laptop.net" "$@" || exit; }
 	HOME=$work/fresh/root
 	cd "$work/laptop/root" || exit
 	eval "$(sed -n '/^kith() {/,/^\.Ed/{/^\.Ed/d; s/\\e/\\/; p}' "$top_srcdir/man/kith-containers.7")"
+	eval "$(sed -n 's/^mac\$ //p' "$top_srcdir/man/kith-containers.7" |
+		sed 's/10\.77\.0\.2/192.0.2.11/; s/@a/@192.0.2.11/; s/@b/@192.0.2.12/; s/ a / web-1 /; s/ b / web-2 /')"
 )
 need "as a workstation, the image creates a cluster, admits two hosts and revokes one" as_workstation
 check "the authority outlasts the containers" test -s "$work/laptop/root/prod.authority"
