@@ -93,7 +93,7 @@ struct kith_client_answer {
 	size_t count;
 	int64_t age_ms;   /* since this host last heard of another one, as far as it is not alone */
 	bool is_kept;     /* kithd did not answer: this is what it said last */
-	bool is_isolated; /* over a third of the members do not answer: this host may be what is cut off */
+	bool is_isolated; /* over a third of the members, or all hubs, are lost: this host may be cut off */
 	bool is_stale;    /* this host is alone, and names instances from its last knowledge */
 };
 
