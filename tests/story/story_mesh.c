@@ -104,6 +104,21 @@ static void the_first_answer_after_a_restart_is_complete(void **state)
 	cluster_free(&c);
 }
 
+static void the_first_answer_waits_for_a_short_restart(void **state)
+{
+	struct cluster *c = started(10, true);
+
+	(void)state;
+	assert_int_equal(cluster_announce_restart(c, CLOUD, 30), 0);
+	cluster_wait_status(c, DESK, CLOUD, KITH_STATUS_RESTARTING, S);
+	restart(c, DESK);
+	assert_false(cluster_try_wait(c, 2 * S, is_desk_ready, NULL));
+	restart(c, CLOUD);
+	cluster_wait(c, 2 * S, is_desk_ready, NULL, "the host is ready");
+	assert_int_equal(cluster_offered(c, DESK, CLOUD, "web"), 80);
+	cluster_free(&c);
+}
+
 static void a_branch_reports_the_loss_of_its_hubs(void **state)
 {
 	struct cluster *c = started(4, true);
@@ -233,6 +248,7 @@ int main(void)
 		cmocka_unit_test(the_mesh_is_set_only_before_the_start),
 		cmocka_unit_test(only_reachable_instances_are_usable),
 		cmocka_unit_test(the_first_answer_after_a_restart_is_complete),
+		cmocka_unit_test(the_first_answer_waits_for_a_short_restart),
 		cmocka_unit_test(a_branch_reports_the_loss_of_its_hubs),
 		cmocka_unit_test(a_key_rotation_can_start_behind_nat),
 		cmocka_unit_test(a_query_from_an_office_reaches_another_site_at_once),

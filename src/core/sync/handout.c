@@ -45,7 +45,7 @@ static void bring_keys(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_handouts *h = n->handouts;
 
-	if (!kith_mesh_owes_keys(n, p))
+	if (!kith_mesh_owes_keys(n, p) || n->cluster_keys->lacks_revocations)
 		return;
 	if (h->delivered_number != n->own->body.key_number)
 		h->deliveries = 0;
@@ -53,7 +53,9 @@ static void bring_keys(struct kith_node *n, const struct kith_peer *p)
 	    !kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
 		return;
 	h->delivered_number = n->own->body.key_number;
-	h->next_delivery_at = n->now + 2 * n->timing.period;
+	/* The wait doubles after each pair of attempts, up to 16 periods. */
+	h->next_delivery_at =
+		n->now + (2 * n->timing.period << (h->deliveries < 6 ? h->deliveries / 2 : 3));
 	/* A hub that has missed a step accepts only a former key. */
 	h->delivery = kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
 				       h->deliveries++ % 2 == 0 ? KITH_STREAM_FOR_SYNC
