@@ -16,7 +16,9 @@ from internet import Computer, Internet
 from lab import BOUND_S, becomes_true, check, run, say, scene
 
 PAGE = SOURCE / "man/kith-networks.7"
-LOOKUP = "dig |kith (members|services|status|why|ping)"  # repeated, because a reader types more slowly
+LOOKUP = "dig |kith (members|services|status|ping)"  # repeated, because a reader types more slowly
+STATUS = {"kith ping rome": 1, "kith status": 1}
+ELSEWHERE = "A LAN WITH DHCP", "SEEDS FROM AN INVENTORY"  # contrib/check.d/seeds.sh runs these
 SETTING = r"printf '[network]\nmesh = partial\n' >/etc/kith/conf.d/mesh.conf"
 
 
@@ -24,6 +26,13 @@ def steady(text):
     """Returns the lines without the times, versions, column widths and choices that vary."""
     text = re.sub(r"\b[\d.]+(us|ms|s)\b|\d\d:\d\d:[\d.]+|(?<= )(\d\.\d+\.\d+|-)(?= )", "~", text)
     return [" ".join(line.split()) for line in re.sub(r"via hq-\d", "via hq", text).splitlines()]
+
+
+def is_shown(printed, shown):
+    """In the page, "..." stands for the rest of a line, or for the remaining lines."""
+    pattern = re.escape("\n".join(steady(shown or "...")))
+    pattern = pattern.replace(re.escape(" ..."), " .*").replace(re.escape("..."), "(?s:.*)")
+    return re.fullmatch(pattern, "\n".join(steady(printed))) is not None
 
 
 class Reader:
@@ -43,16 +52,13 @@ class Reader:
             self.prepare(name, setting)
             self.prepare(names[0], f"kith admit {name} --ssh root@{name}")
 
-    def type(self, host, command, shown, expected_status=0):
+    def type(self, host, command, shown):
         printed = []
 
         def agrees():
             status, output = self.shells[host].run(command)
             printed.append(output.read_text())
-            lines, expected = steady(printed[-1]), steady(shown)
-            if not expected or "..." in expected:
-                return status == expected_status and set(expected) <= {*lines, "..."}
-            return status == expected_status and lines == expected
+            return status == STATUS.get(command, 0) and is_shown(printed[-1], shown)
 
         patience_s = BOUND_S if re.match(LOOKUP, command) else 0
         check(f"{host}: {command.splitlines()[0]}", becomes_true(agrees, patience_s, 0.3) is not None)
@@ -104,7 +110,7 @@ def hub_and_spoke(lab):
         reader.form(list(places))
         reader.read(before="kith status$")
         places["oslo"][0].filter("drop")
-        reader.type(*reader.steps.pop(0), expected_status=1)
+        reader.read()
 
 
 def a_dmz(lab):
@@ -128,7 +134,7 @@ def an_existing_cluster(lab):
 
 
 STORIES = [laptops_and_cloud_hosts, hub_and_spoke, a_dmz, an_existing_cluster]
-for heading in re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M):
+for heading in set(re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M)).difference(ELSEWHERE):
     has_story = heading.lower().replace(" ", "_") in (story.__name__ for story in STORIES)
     assert has_story or not examples.transcript(PAGE, heading), f"{heading} has commands: add its story"
 run(*(scene([story], hosts=6, cluster=False, network=Internet, host=Computer) for story in STORIES))
