@@ -6,7 +6,7 @@
 A host's addresses end in its number. Every host, router and the internet is a network namespace.
 """
 
-import pathlib
+import os
 
 from lab import Host
 from networks.wiring import OWN_NAMESPACE, Router, feed, inside, ip, link, nft, sysctl, try_kernel
@@ -18,6 +18,7 @@ class Internet(Router):
     """A network for Lab(network=Internet, host=Computer)."""
 
     def __init__(self, count, _seed=None):
+        os.environ["PATH"] += ":/usr/sbin:/sbin"
         try_kernel()
         super().__init__(count)
         self.sites = []
@@ -73,7 +74,7 @@ class Site:
         self.prefixes, self.number = prefixes, len(internet.sites)
         with inside(OWN_NAMESPACE):
             internet.descriptors += Router(0).descriptors
-        self.namespace = f"{pathlib.Path('/proc/self').resolve()}/fd/{internet.descriptors[-1]}"
+        self.namespace = f"/proc/{os.getpid()}/fd/{internet.descriptors[-1]}"
         port, uplinks = f"site{self.number}", [self._uplink(prefix) for prefix in prefixes]
         ip(f"link add {port} up type veth peer name wan netns {self.namespace}",
            *(f"addr add {with_length(uplink + '254')} dev {port}" for uplink in uplinks))
@@ -88,6 +89,13 @@ class Site:
     def outer(self, prefix):
         """Returns the router's address on the internet, in the family of that prefix."""
         return self._uplink(prefix) + "1"
+
+    def forget_flows(self):
+        """Acts like a reboot of the router: Linux drops the masqueraded flows of a card that goes down."""
+        with inside(self.namespace):
+            sysctl("ipv6/conf/wan/keep_addr_on_down", 1)
+            ip("link set wan down", "link set wan up",
+               *(f"route add default via {self._uplink(prefix)}254" for prefix in self.prefixes))
 
     def filter(self, *rules):
         """Adds rules for the packets that the router forwards."""
