@@ -85,7 +85,7 @@ static void follow_host(struct truth *t, uint32_t i)
 /* Without a valid hub, the sites of a partial mesh are partitioned. The last host has all seeds. */
 static bool lacks_hub(const struct cluster *c)
 {
-	const uint32_t seeds = c->nodes[c->count - 1].seed_hosts;
+	const uint64_t seeds = c->nodes[c->count - 1].seed_hosts;
 
 	for (uint32_t i = 0; c->opts.is_mesh_partial && i < CLUSTER_SEEDS_MAX; i++)
 		if ((seeds >> i & 1) != 0 && reach_is_sound(c, i))
