@@ -87,7 +87,7 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
         return instances(d, "db") == [("db", 1, list(tags), {"k": "v"})] and published == [list(tags)]
 
     def register(own="own"):
-        put(d, "agent/service/register", Name="db", Port=1, Tags=[own], Meta={"k": "v"},
+        put(d, "agent/service/register", Name="db", Port=1, Tags=own.split(), Meta={"k": "v"},
             Check={"TTL": "1h"})
 
     tag("early")
@@ -108,6 +108,11 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
     for own, published in ("own", "primary"), ("standby", "standby"), ("own", "own"):
         register(own)
         until(lambda: has_tags(published))
+    for first, second, published in ("a b", "b a", "primary"), ("a", "a b", "a b"), ("a own", "own", "own"):
+        register(first)
+        tag("primary")
+        register(second)
+        until(lambda: has_tags(*published.split()))
     tag("other", Port=2)
     assert sorted(row[:3] for row in instances(d, "db")) == [("@A:db", 2, ["other"]), ("db", 1, ["own"])]
     tag("primary")
