@@ -30,6 +30,7 @@ printf '[service.web]\nid = web-2\nport = 81\n' >"$tmp/conf.d/new.conf"
 check "a check warns of a replaced instance" grep new.conf "$tmp/warnings"
 reload
 check "a reload prints the same warnings" test "$out" = "$(cat "$tmp/warnings" && echo reloaded)"
+check "but none with --quiet, like a check" test "$(ask a -q reload 2>&1 && echo ok)" = ok
 rm -r "$tmp/conf.d"
 
 long=$(printf '%0300d' 0)
