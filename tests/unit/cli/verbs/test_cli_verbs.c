@@ -118,6 +118,7 @@ static void hints_address_the_named_member(void **state)
 		{"b", NULL, "run on each other host: kith release b", NULL},
 		{"b", NULL, "on that host: start it; or: kith forget c",
 		 "on that host: start it; or: kith forget --via b c"},
+		{NULL, "/s", "If other hosts list it, run there: kith forget NAME", NULL},
 		{"b", NULL, "see kith help drain", NULL},
 	};
 
