@@ -302,6 +302,10 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 	case KITH_TYPE_NAME:
 		return kith_name_is_valid(text, (size_t)o->greatest)
 			       ? NULL : "not a name (a-z, 0-9, '.' and '-')";
+	case KITH_TYPE_PATTERN:
+		return text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789.-*?")] == '\0'
+			       ? judge_line(o, text)
+			       : "not a pattern (use a-z, 0-9, '.', '-', '*' and '?'; repeat the key for several)";
 	case KITH_TYPE_PATH:
 		return *text != '\0' && strlen(text) < KITH_PATH_MAX ? NULL : "not a path";
 	case KITH_TYPE_GROUP:
@@ -354,7 +358,8 @@ int kith_option_value(const struct kith_option *o, const char *text, int64_t *nu
 
 		if (o->type == KITH_TYPE_WORD)
 			snprintf(wrong, wrong_size, "'%.80s%s' is not one of: %s", text, more, sentence);
-		else if (o->type == KITH_TYPE_TEXT && strlen(text) > (size_t)o->greatest)
+		else if ((o->type == KITH_TYPE_TEXT || o->type == KITH_TYPE_PATTERN) &&
+			 strlen(text) > (size_t)o->greatest)
 			snprintf(wrong, wrong_size, "'%.80s%s' is too long; use at most %d bytes", text,
 				 more, (int)o->greatest);
 		else

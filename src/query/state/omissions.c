@@ -118,6 +118,53 @@ void kith_omissions_of_member(struct kith_writer *w, struct kith_directory *d,
 		write_target(w, d, m, now);
 }
 
+/* Returns zeros if the list has no address of the family. */
+static struct kith_addr first_of_family(struct kith_bytes addrs, uint8_t family)
+{
+	struct kith_bytes host;
+	struct kith_addr a;
+
+	for (size_t at = 0; kith_text_next(addrs, &at, &host);)
+		if (kith_address_scan(host, &a) && a.family == family)
+			return a;
+	return (struct kith_addr){0};
+}
+
+static void write_choice(struct kith_writer *w, const struct kith_member *m, struct kith_addr given,
+			 struct kith_addr other, const char *reason, const char *hint)
+{
+	char message[MESSAGE_BYTES], texts[2][KITH_ADDR_TEXT_MAX];
+
+	given.port = other.port = 0;
+	snprintf(message, sizeof(message), "%s is given instead of %s, because %s",
+		 kith_addr_print(&given, texts[0], sizeof(texts[0])),
+		 kith_addr_print(&other, texts[1], sizeof(texts[1])), reason);
+	write_entry(w, m, message, 0, hint);
+}
+
+void kith_omissions_of_region(struct kith_writer *w, const struct kith_directory *d,
+			      const struct kith_member *m, struct kith_bytes own_addrs,
+			      uint8_t family)
+{
+	char reason[KITH_ZONE_MAX + 64];
+	struct kith_addr given;
+	uint8_t chosen, other;
+
+	if (!kith_regions_are_on(&d->regions) ||
+	    !kith_regions_find_pair(m, family, &chosen, &other) ||
+	    kith_addr_same_host(&m->addrs[chosen], &m->addrs[other]))
+		return;
+	given = own_addrs.len > 0 ? first_of_family(own_addrs, family) : m->addrs[chosen];
+	snprintf(reason, sizeof(reason), "zone %s is %s this host's private network", m->zone,
+		 kith_regions_is_outside(&d->regions, m) ? "not on" : "on");
+	if (kith_addr_same_host(&given, &m->addrs[chosen]))
+		write_choice(w, m, given, m->addrs[other], reason, "see answers.private-zones");
+	else if (kith_addr_same_host(&given, &m->addrs[other]))
+		write_choice(w, m, given, m->addrs[chosen],
+			     "the instance is registered with that address",
+			     "to follow answers.private-zones, register it without an address");
+}
+
 /* Each test reorders the list of paths, and the status should not change with it. */
 static bool is_before(const struct kith_tested_path *x, const struct kith_tested_path *y)
 {

@@ -17,6 +17,10 @@ void kith_omissions_of_offer(struct kith_writer *w, const struct kith_directory 
 /* Explains the member's name in the DNS. */
 void kith_omissions_of_member(struct kith_writer *w, struct kith_directory *d,
 			      const struct kith_member *m, kith_us now);
+/* Explains the choice of directory/regions.h. `own_addrs` are those of an instance, or empty. */
+void kith_omissions_of_region(struct kith_writer *w, const struct kith_directory *d,
+			      const struct kith_member *m, struct kith_bytes own_addrs,
+			      uint8_t family);
 /* Explains this host's own decisions: the first of each kind, with a count of the others. */
 void kith_omissions_of_host(struct kith_writer *w, struct kith_directory *d, kith_us now);
 

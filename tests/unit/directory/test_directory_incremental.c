@@ -230,11 +230,61 @@ static void deltas_name_each_change_until_the_reader_falls_behind(void **state)
 	fix_end(&f);
 }
 
+static bool lists_addrs(struct kith_directory *d, const char *packed)
+{
+	assert_int_equal(kith_directory_update(d), 0);
+	assert_int_equal(d->offer_count, 1);
+	return kith_fold_compare(kith_directory_offer(d, 0)->service.addrs, bytes(packed)) == 0;
+}
+
+static void an_unchanged_instance_follows_its_owner_to_another_region(void **state)
+{
+	static const char private_first[] = "\222\25010.1.0.4\251192.0.2.4";
+	struct kith_service_body b = {.port = 80,
+				      .since = FIX_UNIX_S,
+				      .weight = 1,
+				      .name = bytes("web"),
+				      .id = bytes("web"),
+				      .addrs = bytes(private_first)};
+	uint8_t body[KITH_RECORD_MAX], record[KITH_RECORD_MAX];
+	struct person *p = &people[0];
+	size_t len = sizeof(body);
+	struct kith_directory d;
+
+	(void)state;
+	fix_setup(&f);
+	for (uint32_t i = 1; i <= BURST; i++) /* a smaller cluster keeps no deltas */
+		assert_non_null(person_joins(&f, p, i));
+	assert_int_equal(kith_addr_scan("10.1.0.4", 5484, &p->body.addrs[0]), 0);
+	assert_int_equal(kith_addr_scan("192.0.2.4", 5484, &p->body.addrs[1]), 0);
+	p->body.addr_count = 2;
+	person_zone(&f, p, "east");
+	p->seq++;
+	(void)person_known(&f, p);
+	kith_service_key(b.key, b.id);
+	assert_int_equal(kith_service_body_write(&b, body, &len), 0);
+	len = person_sign(&f, p, KITH_RECORD_SERVICE, p->epoch, 1, (struct kith_bytes){body, len},
+			  record);
+	assert_int_equal(person_tells(&f, p, record, len), KITH_STORE_NEWS);
+	kith_directory_init(&d, f.n, &kith_alloc_libc, 1);
+	assert_true(kith_regions_configure(&d, (const char *[]){"east"}, 1));
+	assert_true(lists_addrs(&d, private_first));
+
+	person_zone(&f, p, "west");
+	p->seq++;
+	(void)person_known(&f, p);
+	assert_true(lists_addrs(&d, "\222\251192.0.2.4\25010.1.0.4"));
+	assert_int_equal(d.scans, 1);
+	kith_directory_fini(&d);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(following_equals_reading_afresh),
 		cmocka_unit_test(deltas_name_each_change_until_the_reader_falls_behind),
+		cmocka_unit_test(an_unchanged_instance_follows_its_owner_to_another_region),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -59,6 +59,21 @@ static void durations(void **state)
 	good(KITH_OPTION_TIMING_FORGET_AFTER, "30d", 30 * 86400 * KITH_SECOND);
 }
 
+static void patterns(void **state)
+{
+	const enum kith_option_id id = KITH_OPTION_ANSWERS_PRIVATE_ZONES;
+	char text[KITH_ZONE_MAX + 2] = "", sentence[256];
+
+	(void)state;
+	good(id, "eu.east-?-*", 0);
+	bad(id, "a, b",
+	    "'a, b' is not a pattern (use a-z, 0-9, '.', '-', '*' and '?'; repeat the key for several)");
+	good(id, memset(text, 'a', KITH_ZONE_MAX), 0);
+	text[KITH_ZONE_MAX] = 'a';
+	snprintf(sentence, sizeof sentence, "'%s' is too long; use at most %d bytes", text, KITH_ZONE_MAX);
+	bad(id, text, sentence);
+}
+
 static void counts_and_words(void **state)
 {
 	(void)state;
@@ -216,6 +231,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(durations),
+		cmocka_unit_test(patterns),
 		cmocka_unit_test(counts_and_words),
 		cmocka_unit_test(domains),
 		cmocka_unit_test(addresses),

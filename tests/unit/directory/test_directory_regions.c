@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: ISC */
+/* answers.private-zones. The local host and n1 are in zone a, and n4 is in zone b. */
+#include "unit/directory/grade_fixture.h"
+
+#define PRIVATE "10.1.0.4"
+#define PUBLIC "192.0.2.4"
+#define PACKED_PRIVATE "\250" PRIVATE
+#define PACKED_PUBLIC "\251" PUBLIC
+#define PRIVATE_FIRST "\222" PACKED_PRIVATE PACKED_PUBLIC
+#define PUBLIC_FIRST "\222" PACKED_PUBLIC PACKED_PRIVATE
+
+enum { NEAR = 1, FAR = 4 };
+
+static struct kith_directory *const d = &w.rpc.directory;
+
+static void advertise(int host, const char *const *texts)
+{
+	struct kith_member *m = &w.rpc.node->members[host];
+
+	for (m->addr_count = 0; *texts != NULL; texts++)
+		assert_int_equal(kith_addr_scan(*texts, 5484, &m->addrs[m->addr_count++]), 0);
+	settle();
+}
+
+static bool configure(const char *pattern)
+{
+	const bool has_changed =
+		kith_regions_configure(d, (const char *[]){"z", pattern}, pattern != NULL ? 2 : 0);
+
+	settle();
+	return has_changed;
+}
+
+static int set_up_regions(void **state)
+{
+	set_up(state);
+	advertise(NEAR, (const char *[]){"10.1.0.1", "192.0.2.1", NULL});
+	advertise(FAR, (const char *[]){PRIVATE, "fd00::4", PUBLIC, "2001:db8::4", NULL});
+	return 0;
+}
+
+static bool gives(const char *name, const char *addr)
+{
+	const struct dns_query q = dns_query(name, strchr(addr, ':') != NULL ? DNS_AAAA : DNS_A);
+	const struct kith_bytes query = {q.p, q.len};
+
+	return strstr(dns_told(&q, kith_dns_answer(dns, KITH_DNS_TCP, w.rpc.t, query)), addr) !=
+	       NULL;
+}
+
+static bool prefers(const char *node, const char *chosen, const char *other)
+{
+	return gives(node, chosen) && !gives(node, other) && gives("web.service.kith", chosen) &&
+	       !gives("web.service.kith", other);
+}
+
+static void the_zone_chooses_the_address(void **state)
+{
+	(void)state;
+	configure("c*");
+	assert_true(prefers("n1.node.kith", "10.1.0.1", "192.0.2.1"));
+	assert_true(prefers("n4.node.kith", PUBLIC, PRIVATE));
+	assert_true(prefers("n4.node.kith", "2001:db8::4", "fd00::4"));
+	http_is(&w, "GET /kith/v1/members/n4", 200);
+	assert_non_null(strstr(w.text, "[\"" PUBLIC ":5484\",\"[2001:db8::4]:5484\",\"" PRIVATE));
+	w.rpc.node->members[0].zone = "d";
+	settle();
+	assert_true(prefers("n1.node.kith", "192.0.2.1", "10.1.0.1"));
+	configure("b*");
+	assert_true(prefers("n4.node.kith", PRIVATE, PUBLIC));
+	configure(NULL);
+	assert_true(gives("n4.node.kith", PRIVATE) && gives("n4.node.kith", PUBLIC));
+	assert_false(gives("web.service.kith", PUBLIC));
+}
+
+static void only_a_new_address_raises_the_index(void **state)
+{
+	const uint64_t index = kith_directory_offers(d, bytes("web")).index;
+
+	(void)state;
+	assert_false(configure(NULL));
+	assert_true(configure("b"));
+	assert_false(configure("b"));
+	assert_int_equal(kith_directory_offers(d, bytes("web")).index, index);
+	assert_true(configure("c"));
+	assert_true(kith_directory_offers(d, bytes("web")).index > index);
+}
+
+static bool becomes(const char *published, const char *listed)
+{
+	web[FAR].addrs = bytes(published);
+	settle();
+	return kith_bytes_are(kith_directory_offer(d, FAR)->service.addrs, listed);
+}
+
+static bool stays(const char *published)
+{
+	return becomes(published, published);
+}
+
+static void an_instance_follows_its_owner(void **state)
+{
+	(void)state;
+	assert_true(stays(PRIVATE_FIRST));
+	configure("c");
+	assert_true(becomes(PRIVATE_FIRST, PUBLIC_FIRST));
+	assert_true(stays(PUBLIC_FIRST));
+	assert_true(stays("\221" PACKED_PRIVATE));
+	assert_true(stays("\222" PACKED_PRIVATE "\25010.9.9.9"));
+	assert_true(stays("\223\245a.org" PACKED_PRIVATE PACKED_PUBLIC));
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up_regions, tear_down)
+	const struct CMUnitTest tests[] = {
+		TEST(the_zone_chooses_the_address),
+		TEST(only_a_new_address_raises_the_index),
+		TEST(an_instance_follows_its_owner),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
