@@ -31,10 +31,14 @@ class Internet(Router):
         return site
 
     def home(self, *prefixes, has_random_ports=False, timeout_s=None):
-        """Adds a site behind NAT, which forgets an idle UDP flow after timeout_s."""
+        """Adds a site behind NAT, which forgets an idle UDP flow after timeout_s.
+
+        A public IPv6 prefix is not translated, and has only the router's stateful firewall."""
         site = Site(self, prefixes)
+        ip(*(f"route add {p}/64 via {site.outer(p)}" for p in prefixes if p.startswith("2001:db8:")))
         with inside(site.namespace):
-            nft("nat", "postrouting", "oifname wan masquerade" + " fully-random" * has_random_ports)
+            nft("nat", "postrouting", "ip6 saddr 2001:db8::/32 accept",
+                "oifname wan masquerade" + " fully-random" * has_random_ports)
             nft("filter", "input", "iifname wan meta l4proto { tcp, udp } drop")
             for name in ("timeout", "timeout_stream") if timeout_s else ():
                 sysctl(f"netfilter/nf_conntrack_udp_{name}", timeout_s)

@@ -106,10 +106,20 @@ def one_hub_and_ipv6(lab):
     form(lab, lab.hosts, [hub], [hub.seed("4"), hub.seed("6")])
 
 
+def dual_stack_homes(lab):
+    """Pings between these homes would open their IPv6 firewalls, although no application gets through."""
+    hub, *laptops = lab.hosts
+    hub.enter(lab.net.routed("192.0.2.", "2001:db8:1::"), 1)
+    for laptop in laptops:
+        laptop.enter(lab.net.home(HOME, f"2001:db8:{laptop.index}::"), laptop.index)
+    form(lab, lab.hosts, [hub])
+
+
 # ---- stories; h3 is a laptop in each network
 
 
 def answers(lab):
+    until(lambda: not any("pending" in host.command("members").stdout for host in lab.running()))
     wait_none(lambda: {host.name: named for host in lab.running()
                        if (named := host.named()) != reachable(lab, host)},
               "each host names exactly the instances that it can reach")
