@@ -88,8 +88,12 @@ static void only_reachable_instances_are_usable(void **state)
 
 static bool is_desk_ready(struct cluster *c, void *arg)
 {
+	struct kith_view view;
+
 	(void)arg;
-	return c->nodes[DESK].unready == NULL;
+	kith_node_view(cluster_node(c, DESK), &view);
+	assert_int_equal(view.informed, c->nodes[DESK].unready == NULL);
+	return view.informed;
 }
 
 static void the_first_answer_after_a_restart_is_complete(void **state)
