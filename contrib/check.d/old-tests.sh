@@ -6,7 +6,7 @@
 # old-tests.expected lists the failures that are intended. After a release, set its commit here and empty
 # that list.
 
-release=c3f4bc84
+release=48291781
 top=${top_srcdir:?}
 old=$top/build-check-old-tests
 
