@@ -24,7 +24,7 @@ SETTING = r"printf '[network]\nmesh = partial\n' >/etc/kith/conf.d/mesh.conf"
 
 def steady(text):
     """Returns the lines without the times, versions, column widths and choices that vary."""
-    text = re.sub(r"\b[\d.]+(us|ms|s)\b|\d\d:\d\d:[\d.]+|(?<= )(\d\.\d+\.\d+|-)(?= )", "~", text)
+    text = re.sub(r"\b[\d.]+ ?(us|ms|s)\b|\d\d:\d\d:[\d.]+|(?<= )(\d\.\d+\.\d+|-)(?= )", "~", text)
     return [" ".join(line.split()) for line in re.sub(r"via hq-\d", "via hq", text).splitlines()]
 
 

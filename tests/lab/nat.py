@@ -46,10 +46,10 @@ def nat_scene(stories, hosts):
                  conf="[service.web]\nport = 80\n")
 
 
-def form(lab, hosts, hubs, seeds=None):
+def form(lab, hosts, hubs, seeds=None, zones=None):
     for hub in hubs:
         hub.is_public = True
-    lab.admit(lab.hosts, seeds or [hub.seed() for hub in hubs])
+    lab.admit(lab.hosts, seeds or [hub.seed() for hub in hubs], zones=zones)
     lab.start(hosts)
     lab.wait_all(BOUND_S, f"{len(hosts)} members see each other alive")
 
@@ -92,7 +92,10 @@ def homes_and_clouds(lab):
     twin.enter(lab.net.home(HOME, has_random_ports=True), 4)
     forgetful.enter(lab.net.home("192.168.2.", has_random_ports=True, timeout_s=SHORT_TIMEOUT_S), 6)
     spare.enter(twin.site, 7)
-    form(lab, lab.hosts[:-1], [mapped, public], ["198.51.100.1", public.seed()])
+    zones = {**dict.fromkeys(lab.hosts, "home"), mapped: "east", public: "west"}
+    for host, zone in zones.items():
+        host.settings += (f"answers.private-zones={zone}",)
+    form(lab, lab.hosts[:-1], [mapped, public], ["198.51.100.1", public.seed()], zones)
 
 
 def one_hub_and_ipv6(lab):
@@ -123,6 +126,12 @@ def answers(lab):
     wait_none(lambda: {host.name: named for host in lab.running()
                        if (named := host.named()) != reachable(lab, host)},
               "each host names exactly the instances that it can reach")
+
+
+def public_address(lab):
+    answer = lab.hosts[2].command("-p", "dns", "web.service", "A").stdout
+    check("a laptop gets the public address of a hub that also has a private one",
+          "198.51.100.1" in answer and "10.0.0.1" not in answer, answer)
 
 
 def status(lab):
