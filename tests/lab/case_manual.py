@@ -118,7 +118,7 @@ SKIP = {
     r"(\w+=\S+ )*sh contrib/check|make check": "runs this test",
     "sh contrib/compare-consul": "needs Consul and about half an hour",
     "sh contrib/compare-rates": "needs Consul, dnsperf, wrk and about 3 minutes",
-    "sh contrib/compare-serf": "needs Serf and about 24 minutes",
+    "sh contrib/compare-serf": "needs Serf and about 40 minutes",
     ".*/serf2kith |cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
     r"curl .*/v1/agent/services |healthy\(|diff <\(healthy|nft |ss -K|systemctl (dis|en)able --now consul"
     r"|kith register --file (agent.json|/etc/consul.d)|kith services web --on-change":

@@ -13,16 +13,20 @@ import time
 
 from compare_programs import DOWN, ENVIRONMENT, UP
 from harness import Process
+from internet import Computer, Internet
 from lab import Lab
 
 CLONE_NEWNET = 0x40000000
+CENTRE = "192.0.2."
 READ_GAP_S = 0.005  # logs are read in batches; this is the resolution of all times
 PRIORITY_GAP = 15  # daemons are this much nicer than the observer, which must keep up with an overload
 
 
 class Host:
-    def __init__(self, index, ip, directory, enter=()):
-        self.index, self.ip, self.name, self.enter = index, ip, f"h{index}", enter
+    def __init__(self, index, ip, directory, namespace=None, hubs=()):
+        self.index, self.ip, self.name, self.namespace = index, ip, f"h{index}", namespace
+        self.enter = ("nsenter", f"--net={namespace}", "--") if namespace else ()
+        self.hubs = hubs  # their addresses, if the host cannot reach all others
         self.state = os.path.join(directory, self.name)
         self.process, self.partial_line, self.last_lines = None, b"", b""
         self.up, self.updated = set(), set()  # member names, according to its log
@@ -37,6 +41,9 @@ class Host:
 
     def memory_mb(self, prefix):
         return sum(int(words[0]) for words in self.proc_numbers("smaps_rollup", prefix)) / 1024
+
+    def sent_bytes(self, device="kith0:"):
+        return int(self.proc_numbers("net/dev", device)[0][8])
 
     def cpu_s(self):
         return sum(int(path.read_text().split()[0]) for path in self.proc("task").glob("*/schedstat")) / 1e9
@@ -56,8 +63,27 @@ def loopback(count):
 def switched(count):
     """A namespace for each host, behind the lab's switch."""
     with Lab(hosts=count, families="4", cluster=False) as lab:
-        yield [Host(h.index, h.address(), lab.directory.name, ("nsenter", f"--net={h.namespace}", "--"))
+        yield [Host(h.index, h.address(), lab.directory.name, h.namespace) for h in lab.hosts], lab.net
+
+
+@contextlib.contextmanager
+def around_hubs(count, add_site):
+    """The first two hosts are hubs. Every other host gets the site add_site(net, prefix)."""
+    with Lab(hosts=count, cluster=False, network=Internet, host=Computer) as lab:
+        centre = lab.net.routed(CENTRE)
+        for host in lab.hosts:
+            host.enter(centre if host.index <= 2 else add_site(lab.net, f"10.{host.index}.0."), host.index)
+        hubs = [host.address() for host in lab.hosts[:2]]
+        yield [Host(h.index, h.address(), lab.directory.name, h.namespace, hubs)
                for h in lab.hosts], lab.net
+
+
+def homes(count):
+    return around_hubs(count, lambda net, prefix: net.home(prefix, has_random_ports=True))
+
+
+def branches(count):
+    return around_hubs(count, lambda net, prefix: net.branch(prefix, CENTRE))
 
 
 def names(hosts):
@@ -164,7 +190,7 @@ class Cluster:
     def sent_bytes(self):
         """The mean over all hosts so far, with IP headers."""
         hosts, device = (self.hosts[:1], "lo:") if self.net is None else (self.hosts, "kith0:")
-        return sum(int(host.proc_numbers("net/dev", device)[0][8]) for host in hosts) / len(self.hosts)
+        return sum(host.sent_bytes(device) for host in hosts) / len(self.hosts)
 
 
 class Meter:

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: ISC
 """The two programs of compare_serf.py: how to start them, read their logs and query them."""
 
+import contextlib
 import os
 import pathlib
 import re
 import socket
 import subprocess
 
+from agents import unpack
 from lab import BUILD
+from networks.wiring import inside
 
 LIBS = os.path.abspath(os.path.join(BUILD, ".libs"))
 ENVIRONMENT = {**os.environ, "LD_LIBRARY_PATH": LIBS}
@@ -38,12 +41,12 @@ class Kith:
     def prepare(hosts):
         kith, seed = built("kith"), hosts[0]
         authority = ["--authority", seed.state + ".authority"]
-        output(kith, "init", "lab", "--name", seed.name, "--state", seed.state, "--seed", seed.ip,
-               *authority)
+        output(kith, "init", "lab", "--name", seed.name, "--state", seed.state, *authority,
+               *(f"--seed={ip}" for ip in seed.hubs or [seed.ip]))
         for host in hosts[1:]:
             output(kith, "join", "-", "--state", host.state,
                    input=output(kith, "admit", host.name, *authority))
-        pathlib.Path(seed.state + ".conf").touch()
+        pathlib.Path(seed.state + ".conf").write_text("[network]\nmesh = partial\n" if seed.hubs else "")
 
     @staticmethod
     def command(host, seed):
@@ -75,7 +78,8 @@ class Serf:
     @staticmethod
     def command(host, seed):
         # With -join, an agent exits if the overloaded seed answers late.
-        join = [] if host is seed else [f"-retry-join={seed.ip}:7946", "-retry-interval=1s"]
+        seeds = [f"-retry-join={ip}:7946" for ip in seed.hubs or [seed.ip] if ip != host.ip]
+        join = [] if host is seed else [*seeds, "-retry-interval=1s"]
         return ["serf", "agent", f"-node={host.name}", f"-bind={host.ip}:7946",
                 f"-rpc-addr={host.ip}:7373", f"-encrypt={Serf.key}", *join]
 
@@ -125,15 +129,33 @@ def pack(value):
     return b"\xce" + value.to_bytes(4, "big")
 
 
+@contextlib.contextmanager
+def connected(program, host):
+    family, address = program.endpoint(host)
+    with inside(host.namespace) if host.hubs else contextlib.nullcontext():
+        connection = socket.socket(family)
+    with connection:
+        connection.settimeout(QUERY_BOUND_S)
+        connection.connect(address)
+        yield connection
+
+
+def tags(program, host, name):
+    """Returns the tags that the host lists for that member, in whatever state."""
+    request = ({"Command": "handshake", "Seq": 1}, {"Version": 1},
+               {"Command": "members-filtered", "Seq": 2}, {"Name": name})
+    with connected(program, host) as connection, connection.makefile("rb") as replies:
+        connection.sendall(b"".join(map(pack, request)))
+        members = [unpack(replies) for _ in range(3)][-1]["Members"]
+    return members[0]["Tags"] if members else {}
+
+
 def query(program, host, command, *body):
     """Sends one request in Serf's RPC, which both programs speak, and waits for its reply header."""
     sequence, received = 0x7e7e7e7e, b""
     request = ({"Command": "handshake", "Seq": 1}, {"Version": 1},
                {"Command": command, "Seq": sequence}, *body)
-    family, address = program.endpoint(host)
-    with socket.socket(family) as connection:
-        connection.settimeout(QUERY_BOUND_S)
-        connection.connect(address)
+    with connected(program, host) as connection:
         connection.sendall(b"".join(map(pack, request)))
         while pack(sequence) not in received:
             chunk = connection.recv(65536)

@@ -14,12 +14,13 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from compare_cluster import Meter, loopback, names, switched
-from compare_programs import PROGRAMS, query
+from compare_cluster import Meter, branches, homes, loopback, names, switched
+from compare_programs import PROGRAMS, USUAL, query, tags
 
 SETTLE_S = 8  # for the gossip of a new cluster to end
 TAG_WINDOW_S = 4
 OUTAGE_S = 2
+HUBS_REST_S = 120
 
 
 def at_random_moment(cluster):
@@ -261,6 +262,69 @@ def loss(cluster, _):
         cluster.net.heal()
 
 
+def hubs_at_rest(cluster):
+    hosts, meter, shares = cluster.hosts, Meter(cluster), []
+    before = {host: host.sent_bytes() for host in hosts}
+    for _ in range(HUBS_REST_S):
+        cluster.sleep(1)
+        shares.append(statistics.mean(len(host.up) - 1 for host in hosts) / (len(hosts) - 1))
+    yield f"false failures in {HUBS_REST_S} s", "", meter.failures()
+    yield "members listed as alive", "%", 100 * statistics.mean(shares)
+    for label, group in ("a hub", hosts[:2]), ("another host", hosts[2:]):
+        sent = statistics.mean(host.sent_bytes() - before[host] for host in group)
+        yield f"traffic of {label}", "B/s", sent / (time.monotonic() - meter.since)
+
+
+def polled_tag_change(cluster, owner):
+    """Asks the hosts, because a log shows no update of a member that is considered failed."""
+    change, waiting, since = {"changed": "yes"}, list(cluster.hosts), time.monotonic()
+
+    def is_known():
+        while waiting and tags(cluster.program, waiting[-1], owner.name) == change:
+            waiting.pop()
+        return not waiting
+
+    with ThreadPoolExecutor() as pool:
+        reply = pool.submit(query, cluster.program, owner, "tags", {"Tags": change})
+        while not is_known() and time.monotonic() - since < cluster.bound_s:
+            cluster.sleep(max(0.01, (time.monotonic() - since) / 50))
+        took_s = math.inf if waiting else time.monotonic() - since
+    reply.result()
+    return took_s
+
+
+def with_hubs(cluster, options):
+    """Does not wait for a whole cluster, which Serf may never have here."""
+    cluster.start_seed_alone()
+    for host in cluster.hosts[1:]:
+        cluster.start([host])
+        cluster.sleep(0.2)
+    cluster.sleep(30)
+    yield from hubs_at_rest(cluster)
+    chosen = cluster.hosts[2:][:math.ceil(options.runs / 2)]
+    for owner in chosen:
+        cluster.sleep(TAG_WINDOW_S + random.random())
+        yield "tag change known to all", "s", polled_tag_change(cluster, owner)
+    for victim in chosen:
+        cluster.sleep(TAG_WINDOW_S + random.random())
+        # A host that already lists the victim as failed has nothing to detect.
+        if all(names([victim]) <= hub.up for hub in cluster.hosts[:2]):
+            since = time.monotonic()
+            cluster.kill([victim])
+            yield "killed daemon detected by all", "s", cluster.wait(cluster.have_lost([victim]), since)
+            cluster.start([victim])
+
+
+def laptops(cluster, options):
+    """two hubs; every other host is behind a NAT of its own (half the runs)"""
+    return ((f"laptops: {row}", unit, value) for row, unit, value in with_hubs(cluster, options))
+
+
+def star(cluster, options):
+    """two hubs; every other host reaches only them (half the runs)"""
+    return ((f"star: {row}", unit, value) for row, unit, value in with_hubs(cluster, options))
+
+
 # A scene's measurements share one cluster of each program.
 Scene = collections.namedtuple("Scene", "network hosts measurements programs", defaults=[tuple(PROGRAMS)])
 # Stages run in turn. All clusters of a parallel stage run at once: they mostly wait.
@@ -274,6 +338,8 @@ STAGES = [
                  Scene(switched, 24, [heal]),
                  Scene(switched, 64, [stall])]),
     Stage(True, [Scene(switched, 60, [outage])]),
+    Stage(True, [Scene(homes, 12, [laptops], USUAL),
+                 Scene(branches, 32, [star], USUAL)]),
     Stage(True, [Scene(loopback, 25, [tag]),
                  Scene(loopback, 150, [tag, kill, tenth])]),
     Stage(False, [Scene(loopback, 32, [start]),

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: ISC
 """Puts Serf and kithd through the same faults, and prints one table.
 
-Both use their defaults; Serf has an encryption key. Times run until the last host knows.
+Both use their defaults; Serf has an encryption key, and kithd has network.mesh = partial in the rows
+laptops and star, which need nft. Times run until the last host knows.
 Costs are per host, and bytes include IP headers. Each row also goes to standard error as soon as
-it is known. The whole run takes about 24 minutes and needs an idle machine.
+it is known. The whole run takes about 40 minutes and needs an idle machine.
 """
 
 import argparse
@@ -22,7 +23,7 @@ import statistics
 import sys
 import time
 
-from compare_cluster import PRIORITY_GAP, Cluster, switched
+from compare_cluster import PRIORITY_GAP, Cluster, loopback
 from compare_programs import PROGRAMS, USUAL
 from compare_scenes import STAGES
 from lab import Unavailable, _die_with_parent, _ready
@@ -85,9 +86,9 @@ def parse_options():
     options = parser.parse_args()
     if not set(options.programs) <= set(USUAL) and not os.access(os.environ.get("KITHD_OLD", ""), os.X_OK):
         parser.error("old and mixed need another release: set KITHD_OLD to its kithd")
-    largest = max(size_of(scene, options) for scene in SCENES if scene.network is switched)
+    largest = max(size_of(scene, options) for scene in SCENES if scene.network is not loopback)
     if largest > SWITCHED_MAX:
-        parser.error(f"{largest} hosts are too many for the lab's switch: use at most {SWITCHED_MAX}")
+        parser.error(f"{largest} hosts are too many for the lab's networks: use at most {SWITCHED_MAX}")
     if not any(jobs_of(stage, options) for stage in STAGES):
         parser.error("these rows are measured only for kith: add it to --programs")
     return options
