@@ -12,7 +12,12 @@ struct kith_daemon;
 
 /* Instances change while kithd is down, and a crash loses the newest entries. Once it has joined,
  * kithd therefore compares each instance's last entry with its present state. */
-enum kith_comparison { KITH_COMPARISON_WAITS, KITH_COMPARISON_DUE, KITH_COMPARISON_READ };
+enum kith_comparison {
+	KITH_COMPARISON_WAITS,
+	KITH_COMPARISON_DUE,
+	KITH_COMPARISON_READ,
+	KITH_COMPARISON_ENDED
+};
 
 struct kith_journal {
 	struct kith_buf lines; /* wait for the next task */
@@ -35,6 +40,8 @@ struct kith_journal {
 
 void kith_journal_start(struct kith_daemon *d);
 void kith_journal_turn(struct kith_daemon *d);
+/* Returns true once, when the comparison has freed its copy of the history. */
+bool kith_journal_end_comparison(struct kith_journal *j);
 /* Writes the remaining entries. Call it after the saver has ended. */
 void kith_journal_stop(struct kith_daemon *d);
 /* Records an event of kithd itself. */

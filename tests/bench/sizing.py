@@ -149,7 +149,11 @@ def main() -> None:
                         help="length of the idle measurement; 0 omits it (30)")
     parser.add_argument("--beside", type=pathlib.Path, metavar="BUILD",
                         help="another build directory, which runs the cluster and gets rows of its own")
+    parser.add_argument("--max-growth", type=float, metavar="PERCENT",
+                        help="fail if the private memory exceeds that of the other build by more")
     options = parser.parse_args()
+    if options.max_growth is not None and not options.beside:
+        parser.error("--max-growth has nothing to compare with: add --beside BUILD")
     if any(members < options.runs + 2 for members, _ in options.sizes):
         parser.error(f"too few members for {options.runs} newcomers: use {options.runs + 2} or more")
     for members, instances in options.sizes:
@@ -159,12 +163,18 @@ def main() -> None:
     print_row("members", "instances", "others", "build",
               *(cell for name in COLUMNS for cell in (name, "worst")))
     builds = {"this": BUILD} | ({"other": options.beside} if options.beside else {})
+    private_mb = {}
     for (members, instances), build in itertools.product(options.sizes, builds):
         with tempfile.TemporaryDirectory(prefix="kith-sizing.") as directory:
             results = measure(pathlib.Path(directory), members, instances, builds[build], options)
         print_row(f"{members:,}", f"{instances:,}", "kithd" if members <= REAL_MAX else "passive", build,
                   *(f"{pick(results[name]):.{decimals}f}" if results[name] else "-"
                     for name, decimals in COLUMNS.items() for pick in (statistics.median, max)))
+        private_mb[build] = statistics.median(results["private MB"])
+        if build == "other" and options.max_growth is not None:
+            growth_percent = 100 * (private_mb["this"] / private_mb["other"] - 1)
+            if growth_percent > options.max_growth:
+                raise SystemExit(f"the private memory has grown by {growth_percent:.1f} %")
 
 
 if __name__ == "__main__":
