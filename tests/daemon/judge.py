@@ -24,6 +24,7 @@ BASE = {"network.listen": GOSSIP, "dns.listen": DNS, "control.socket": "./kithd.
 BUSY = [BUSY_TCP, BUSY_UDP, "busy.sock"]
 VALUES = {
     "NAME": ["a", "test"],
+    "PATTERN": ["east-*", "*"],
     "PATH": ["absent", "token", "token/x", "state", "copy.join", "busy.sock", "x" * 110],
     "GROUP": [grp.getgrgid(os.getgid()).gr_name, "daemon", "*"],
     "SEED": [FREE],
