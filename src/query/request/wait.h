@@ -37,8 +37,8 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 
 /* Holds a request once, until the host is ready or KITH_RPC_READY_WAIT has passed, because a sync
  * may be about to end. A command also waits until the directory's early_until, and so does any
- * request in a partial mesh. Returns true if it
- * holds the request; the front end then runs the request again. */
+ * request in a partial mesh. Returns true if it holds the request; the front end then runs the
+ * request again. */
 bool kith_wait_for_ready(struct kith_request *r);
 /* Returns whether the host is ready, or may answer an HTTP lookup of this service early
  * (directory/early.h). Otherwise the next kith_wait_for_ready() also ends once it may. */
