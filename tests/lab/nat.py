@@ -128,6 +128,14 @@ def answers(lab):
               "each host names exactly the instances that it can reach")
 
 
+def hubs_know_their_role(lab):
+    def is_own_seed(host):
+        return any(seed["result"] == "self" for seed in host.kith("status")["seeds"])
+
+    wait_none(lambda: [host.name for host in lab.running() if is_own_seed(host) != host.is_public],
+              "each hub, and no other host, finds itself among its seeds")
+
+
 def public_address(lab):
     answer = lab.hosts[2].command("-p", "dns", "web.service", "A").stdout
     check("a laptop gets the public address of a hub that also has a private one",
