@@ -138,6 +138,25 @@ static void a_branch_reports_the_loss_of_its_hubs(void **state)
 	cluster_free(&c);
 }
 
+static void an_office_without_the_addresses_of_its_seeds_fails_no_other_site(void **state)
+{
+	struct cluster *c = started(11, true);
+
+	(void)state;
+	cluster_cut_off(c, HUB);
+	cluster_cut_off(c, CLOUD);
+	for (uint32_t i = OFFICE; i < HOSTS; i++) {
+		cluster_forbid(c, i, LAPTOP, KITH_STATUS_FAILED);
+		cluster_keep(c, i);
+		cluster_crash(c, i);
+		c->nodes[i].ready_inputs = KITH_READY_UNRESOLVED_SEED;
+		cluster_start(c, i);
+	}
+	cluster_run(c, 40 * S);
+	assert_true(kith_node_lacks_hub(cluster_node(c, DESK)));
+	cluster_free(&c);
+}
+
 static bool is_confirmed(struct cluster *c, void *arg)
 {
 	(void)arg;
@@ -254,6 +273,7 @@ int main(void)
 		cmocka_unit_test(the_first_answer_after_a_restart_is_complete),
 		cmocka_unit_test(the_first_answer_waits_for_a_short_restart),
 		cmocka_unit_test(a_branch_reports_the_loss_of_its_hubs),
+		cmocka_unit_test(an_office_without_the_addresses_of_its_seeds_fails_no_other_site),
 		cmocka_unit_test(a_key_rotation_can_start_behind_nat),
 		cmocka_unit_test(a_query_from_an_office_reaches_another_site_at_once),
 		cmocka_unit_test(a_renewal_passes_through_a_hub),
