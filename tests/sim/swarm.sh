@@ -29,6 +29,7 @@ check "thirty seeds hold in stars and behind NAT" "$sim" swarm --clear --partial
 for seed in 39 44 49 55 138 172 210 213 672 2044 2207 2568; do
 	check "seed $seed of a partial mesh holds" "$sim" swarm --clear --partial --seed $seed
 done
+check "a first probe in a partial mesh allows for a far zone" "$sim" swarm --clear --partial --seed 27010649
 check "a cluster without zones learns that half of it is 1.3 s away" found_by 7510107
 check "the floor stays calm while two thirds fall silent in turn" found_by 6660038
 check "a host without its epoch may return in the one that it left" found_by 9330284
