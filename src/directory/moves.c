@@ -11,6 +11,6 @@ bool kith_moves_note(struct kith_directory *d, const struct kith_mid *mid)
 	if (e == NULL)
 		return false;
 	former = e->noted_addr;
-	e->noted_addr = *kith_directory_addr(&e->member);
+	e->noted_addr = e->member.addrs[0]; /* the demotion of a family is no move */
 	return former.family != 0 && !kith_addr_eq(&former, &e->noted_addr);
 }

@@ -2,6 +2,7 @@
 /* The tests of both address families, against a network that is a table of results. */
 #include "base/rng.h"
 #include "directory/address.h"
+#include "directory/moves.h"
 #include "directory/targets.h"
 #include "unit/directory/grade_fixture.h"
 
@@ -369,6 +370,7 @@ static void every_list_leads_with_a_working_address(void **state)
 		results[GOSSIP][0] = round == 0 ? KITH_DIAL_SILENT : KITH_DIAL_ACCEPTED;
 		run_s(20);
 		assert_in_range(d->last.members, index + 1, d->index);
+		assert_false(kith_moves_note(d, &w.rpc.node->members[1].mid));
 		for (size_t i = 0; i < sizeof(lists_of_members) / sizeof(*lists_of_members); i++) {
 			http_is(&w, lists_of_members[i][0], 200);
 			assert_int_equal(strstr(w.text, lists_of_members[i][1]) != NULL,
