@@ -120,6 +120,11 @@ static void hints_address_the_named_member(void **state)
 		 "on that host: start it; or: kith forget --via b c"},
 		{NULL, "/s", "If other hosts list it, run there: kith forget NAME", NULL},
 		{"b", NULL, "see kith help drain", NULL},
+		{NULL, "/s", "To prevent that: kith leave --permanent",
+		 "To prevent that: kith leave --socket /s --permanent"},
+		{"b", NULL, "To prevent that on that host: kith leave --permanent", NULL},
+		{"b", NULL, "To undo: kith tag set 'a=don'\\''t kith drain -- x'",
+		 "To undo: kith tag --via b set 'a=don'\\''t kith drain -- x'"},
 	};
 
 	(void)state;
@@ -129,11 +134,26 @@ static void hints_address_the_named_member(void **state)
 				     .via_flag = rows[i].via, .socket_flag = rows[i].socket};
 
 		assert_non_null(c.err);
-		kith_cli_say(&c, "%s", rows[i].hint);
+		kith_cli_print_hint(&c, c.err, rows[i].hint);
 		assert_int_equal(fclose(c.err), 0);
 		text[strcspn(text, "\n")] = '\0';
 		assert_string_equal(text, rows[i].printed != NULL ? rows[i].printed : rows[i].hint);
 	}
+}
+
+static void a_command_in_the_users_text_stays(void **state)
+{
+	char text[256] = "";
+	struct kith_cli c = {.err = fmemopen(text, sizeof(text), "w"), .via_flag = "b"};
+
+	(void)state;
+	assert_non_null(c.err);
+	kith_cli_say(&c, "%s is new", "motd=run kith reload");
+	kith_cli_fail(&c, KITH_EXIT_NO, "not_serving", "see kith status", "%s", "ask for kith drain");
+	kith_cli_report(&c);
+	assert_int_equal(fclose(c.err), 0);
+	assert_string_equal(text, "motd=run kith reload is new\nkith: ask for kith drain\n"
+				  "      see kith status --via b\n");
 }
 
 int main(void)
@@ -144,6 +164,7 @@ int main(void)
 		cmocka_unit_test(names_are_unique_and_groups_hang_together),
 		cmocka_unit_test(guesses),
 		cmocka_unit_test(hints_address_the_named_member),
+		cmocka_unit_test(a_command_in_the_users_text_stays),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
