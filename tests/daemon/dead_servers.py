@@ -131,6 +131,27 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
         until(lambda: not instances(d, "zone"))
 
 
+def the_catalogs_tags_end_with_an_edit_while_kithd_is_down(d):
+    def restart_with(own, published):
+        d.conf.write_text(f"[service.pg]\nport = 1\ntag = {own}\n" if own else "")
+        d.restart()
+        assert [row[2] for row in instances(d, "pg")] == published
+
+    def promote():
+        put(d, "catalog/register", Node="a", Address="127.0.0.1",
+            Service={"Service": "pg", "Tags": ["primary"]})
+
+    restart_with("main", [["main"]])
+    promote()
+    restart_with("main", [["primary"]])
+    restart_with("replica", [["replica"]])
+    restart_with("main", [["main"]])
+    promote()
+    restart_with(None, [])
+    restart_with("main", [["main"]])
+    restart_with(None, [])
+
+
 def a_registration_names_what_it_drops(d):
     whole = "register api:1 --port admin=2 --addr 127.0.0.1 --check-tcp 1 --check-ttl 1h".split()
     dropped = ("api: dropped port 1, port admin, address 127.0.0.1, the tcp check of 127.0.0.1:1, "
@@ -181,6 +202,7 @@ CASES = [
     a_command_keeps_its_quotes_and_environment,
     a_shutdown_ends_the_initial_status_of_a_server,
     the_catalog_sets_the_tags_of_an_own_service,
+    the_catalogs_tags_end_with_an_edit_while_kithd_is_down,
     a_registration_names_what_it_drops,
     a_long_list_of_losses_is_cut_between_characters,
     a_reload_names_what_it_drops,
