@@ -31,6 +31,9 @@ stops() { ! "$top_srcdir/configure" -q "$@" >out 2>&1; }
 says() { grep -qF -- "$1" out || { cat out && false; }; }
 advice() { sh "$top_srcdir/contrib/dist/packages.sh" advise "$@"; }
 
+check "configure refuses another system" stops --host=aarch64-apple-darwin
+check "and names the cure" says "kith needs Linux; use a virtual machine or a container."
+
 check "configure stops" stops PKG_CONFIG="$tmp/old" ac_cv_header_ev_h=no ac_cv_header_uthash_h=no
 for package in libsodium-dev libmsgpack-dev libev-dev uthash-dev; do
 	check "it names $package" says "was not found; install it ($(advice $package))."
