@@ -130,6 +130,10 @@ LISTING
 check "only addresses reach the file" on app-1 "systemctl start kith-seeds; tail -n +3 $seeds_file >found
 	printf 'seed = %s\n' 192.0.2.42 192.0.2.43:5484 2001:db8::43 '[2001:db8::44]:5484' | diff - found"
 
+printf '\357\273\277192.0.2.42\r\n[192.0.2.43 192.0.2.44]\r\n' >"$work/app-1/root/listing"
+check "a BOM or a bracket hides no address" on app-1 "systemctl start kith-seeds
+	grep -c '^seed = 192.0.2.4[234]\$' $seeds_file | grep -x 3"
+
 seq -f 192.0.2.%g 100 199 >"$work/app-1/root/listing"
 check "a file that kithd refuses is taken back" keeps_seeds \
 	'{ echo [cluster]; seq -f "seed = 192.0.2.%g" 200 220; } >/etc/kith/conf.d/many.conf' refused
