@@ -174,7 +174,7 @@ static bool has_forgotten(struct run *run, uint32_t observer, uint32_t who)
 }
 
 /* Who forgot a member counts that record: the digests differ if the others have another one
- * (sim/swarm/swarm.h). */
+ * (sim/swarm/swarm.h). A hub that has forgotten it cannot pass its record between branches. */
 static bool is_half_forgotten(struct run *run, uint32_t who)
 {
 	struct swarm *s = &run->swarm;
@@ -183,7 +183,7 @@ static bool is_half_forgotten(struct run *run, uint32_t who)
 
 	for (i = 0; i < s->plan->hosts; i++)
 		if (is_live(run, i) && has_forgotten(run, i, who) &&
-		    (s->has_lost[who] || is_above(s->forgot[i][who], newest)))
+		    (s->has_lost[who] || i < s->plan->hubs || is_above(s->forgot[i][who], newest)))
 			return true;
 	return false;
 }
