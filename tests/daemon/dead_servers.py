@@ -121,14 +121,15 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
     tag(node="b")
     tag(ID="second")
     assert sorted(row[0] for row in instances(d, "db")) == ["@A:second", "@b:db", "db"]
-    for _ in range(2):  # the end of a session removes the tags too
+    for own, published in ("a", "a"), ("a", "primary"), ("b", "b"):  # the tags outlast a session
         with subprocess.Popen([f"{BUILD}/kith", "--socket", d.home / "kithd.sock", "run", "--service",
-                               "zone:1", "cat"], stdin=subprocess.PIPE):
+                               "zone:1", "--tag", own, "cat"], stdin=subprocess.PIPE):
             until(lambda: instances(d, "zone"))
-            assert not instances(d, "zone")[0][2]
+            assert instances(d, "zone")[0][2] == [published]
             tag("primary", Service="zone")
             until(lambda: instances(d, "zone")[0][2] == ["primary"])
         until(lambda: not instances(d, "zone"))
+        d.restart()
 
 
 def the_catalogs_tags_end_with_an_edit_while_kithd_is_down(d):
@@ -148,7 +149,7 @@ def the_catalogs_tags_end_with_an_edit_while_kithd_is_down(d):
     restart_with("main", [["main"]])
     promote()
     restart_with(None, [])
-    restart_with("main", [["main"]])
+    restart_with("replica", [["replica"]])
     restart_with(None, [])
 
 

@@ -383,6 +383,7 @@ static bool read_service(struct request *q, struct kith_definition *d)
 	d->catalog.is_at_node = address.len == 0 || kith_address_is_loopback(address);
 	d->catalog.node_bytes = (uint16_t)q->node.len;
 	d->catalog.is_twin = false;
+	d->catalog.server_tags = 0;
 	q->wanted = d;
 	return may_claim(q, kith_offers_find(q->offers, d->id)) && amend(q, d);
 }
