@@ -420,6 +420,14 @@ def leaving(first):
     host.follow(host.refused(f"kithd --state {shlex.quote(host.state)} --check"), "kith leave --undo")
     host.start()
     check("the refusal's command lets a host rejoin", "gone" in host.run("kith members"))
+    out = first.run(f"kith --socket {shlex.quote(str(host.socket))} leave")
+    host.process.wait(PATIENCE_S)
+    first.run(out.partition("To prevent that: ")[2].strip())
+    check("the advice of leave marks the stopped member that was named",
+          os.path.exists(os.path.join(host.state, "left-permanently")) and
+          not os.path.exists(os.path.join(first.state, "left-permanently")))
+    host.run(f"kith leave --undo --state {shlex.quote(host.state)}")
+    host.start()
     host.run("kith leave")
 
 

@@ -122,7 +122,6 @@ static void hints_address_the_named_member(void **state)
 		{"b", NULL, "see kith help drain", NULL},
 		{NULL, "/s", "To prevent that: kith leave --permanent",
 		 "To prevent that: kith leave --socket /s --permanent"},
-		{"b", NULL, "To prevent that on that host: kith leave --permanent", NULL},
 		{"b", NULL, "To undo: kith tag set 'a=don'\\''t kith drain -- x'",
 		 "To undo: kith tag --via b set 'a=don'\\''t kith drain -- x'"},
 	};
