@@ -82,6 +82,6 @@ need "as a workstation, the image creates a cluster, admits two hosts and revoke
 check "the authority outlasts the containers" test -s "$work/laptop/root/prod.authority"
 check "the first host runs" on web-1 'kith wait "member web-1 alive"'
 check "the second is revoked" until_true on web-2 'not systemctl is-active kithd; journalctl -u kithd | grep revoked'
-check "a package that finds a stopped member names the command that starts it" on web-1 '
-	systemctl stop kithd; dpkg -i kithd_*.deb | grep "systemctl start kithd"'
+check "an upgrade does not advise the start of a member that was stopped" on web-1 '
+	systemctl stop kithd; dpkg -i kithd_*.deb >said; not grep "systemctl start kithd" said'
 done_testing
