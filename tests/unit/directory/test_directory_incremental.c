@@ -267,7 +267,7 @@ static void an_unchanged_instance_follows_its_owner_to_another_region(void **sta
 			  record);
 	assert_int_equal(person_tells(&f, p, record, len), KITH_STORE_NEWS);
 	kith_directory_init(&d, f.n, &kith_alloc_libc, 1);
-	assert_true(kith_regions_configure(&d, (const char *[]){"east"}, 1));
+	assert_true(kith_directory_set_private_zones(&d, (const char *[]){"east"}, 1));
 	assert_true(lists_addrs(&d, private_first));
 
 	person_zone(&f, p, "west");

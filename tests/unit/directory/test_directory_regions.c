@@ -24,8 +24,8 @@ static void advertise(int host, const char *const *texts)
 
 static bool configure(const char *pattern)
 {
-	const bool has_changed =
-		kith_regions_configure(d, (const char *[]){"z", pattern}, pattern != NULL ? 2 : 0);
+	const bool has_changed = kith_directory_set_private_zones(d, (const char *[]){"z", pattern},
+								  pattern != NULL ? 2 : 0);
 
 	settle();
 	return has_changed;
