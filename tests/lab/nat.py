@@ -130,7 +130,8 @@ def answers(lab):
 
 def hubs_know_their_role(lab):
     def is_own_seed(host):
-        return any(seed["result"] == "self" for seed in host.kith("status")["seeds"])
+        results = [seed["result"] for seed in host.kith("status")["seeds"]]
+        return "self" in results or not results  # the host that ran kith init has no seeds
 
     wait_none(lambda: [host.name for host in lab.running() if is_own_seed(host) != host.is_public],
               "each hub, and no other host, finds itself among its seeds")
