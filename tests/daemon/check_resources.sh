@@ -118,6 +118,8 @@ if [ -x "$KITH_CHECK" ]; then
 	check "kith-check survives SIGPIPE and reports its shortage" \
 		until_true logged a 'check\.skipped.*kith-check'
 	check "and no service changed" is_unchanged
+	# Without descriptors, LeakSanitizer would spin at the helper's exit for ever.
+	prlimit --pid "$helper" --nofile=256:
 else
 	skip "HTTP checks" "by design: kith was built without libcurl"
 fi
