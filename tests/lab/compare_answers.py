@@ -45,8 +45,9 @@ class Kith:
 
     @staticmethod
     def prepare(service):
-        BuiltKith.prepare([types.SimpleNamespace(name=host.name, state=host.state, ip=host.address())
-                           for host in service.lab.hosts])
+        BuiltKith.prepare([
+            types.SimpleNamespace(name=host.name, state=host.state, ip=host.address(), hubs=())
+            for host in service.lab.hosts])
         for host in service.lab.hosts:
             host.conf = host.state + ".conf"
             pathlib.Path(host.conf).write_text(
