@@ -410,6 +410,14 @@ def retired_file():
            f"{admit} --renewer -a heir.authority", 0, "renewer installed")
 
 
+def survey_hint():
+    on("two", STOP)
+    on("admin", "kith wait 'member c failed' --via one")
+    hint = "kith why --via one c"
+    expect("a hint of status --all repeats --via", "kith status --all --via one", 1, hint)
+    expect("and works on the workstation", hint, 0, "c is failed")
+
+
 def over_ssh(lab):
     if not SSH or not SSHD or Path("/proc/self/uid_map").read_text().split()[2] == "1":
         skip("hosts are admitted over ssh", "this needs root and sshd (Debian: openssh-server)")
@@ -426,6 +434,7 @@ def over_ssh(lab):
         certificates()
         via()
         retired_file()
+        survey_hint()
     finally:
         terminal.close_all(shells.values())
 
