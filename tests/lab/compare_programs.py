@@ -46,7 +46,9 @@ class Kith:
         for host in hosts[1:]:
             output(kith, "join", "-", "--state", host.state,
                    input=output(kith, "admit", host.name, *authority))
-        pathlib.Path(seed.state + ".conf").write_text("[network]\nmesh = partial\n" if seed.hubs else "")
+        # The identity of the host that created the cluster has no seeds, but a hub must list all hubs.
+        partial = "[network]\nmesh = partial\n[cluster]\n" + "".join(f"seed = {ip}\n" for ip in seed.hubs)
+        pathlib.Path(seed.state + ".conf").write_text(partial if seed.hubs else "")
 
     @staticmethod
     def command(host, seed):
