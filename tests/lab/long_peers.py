@@ -105,6 +105,7 @@ def grow(cluster):
 def change_primary(cluster, old, new):
     demote, promote = cluster.program.commands
     old.sh(demote)
+    check("a demoted primary no longer finds itself under the name", old.has("service pg-primary==0"))
     old.script.wait(BOUND_S)
     new.sh(promote)
     cluster.launch(old)
