@@ -331,11 +331,13 @@ def idle_timers_ignore_wall_clock_steps(d):
 
 def an_emptied_cache_returns_its_memory(d):
     def private_kb():
-        return int(re.search(r"RssAnon:\s+(\d+)", (proc / "status").read_text())[1])
+        return int(re.search(r"RssAnon:\s+(\d+)", status.read_text())[1])
 
     d.restart()
-    proc = pathlib.Path(f"/proc/{d.process.pid}")
-    if os.environ.get("SANITIZER") or b"GLIBC_" not in (proc / "exe").read_bytes():
+    status = pathlib.Path(f"/proc/{d.process.pid}/status")
+    # kithd is not dumpable, so only root may follow /proc/PID/exe.
+    program = next(filter(os.path.exists, [f"{BUILD}/.libs/kithd", f"{BUILD}/kithd"]))
+    if os.environ.get("SANITIZER") or b"GLIBC_" not in pathlib.Path(program).read_bytes():
         raise Skip("by design: only glibc's allocator is trimmed")
     for i in range(120):  # each registration outdates the answer, and outlives it on the heap
         d.json(f"/kith/v1/services/cached{i}", {"name": "cached", "port": 80}, "PUT")
