@@ -79,7 +79,7 @@ def star(lab):
         add_chain(host, "star", "filter hook input", *(f"{source} meta l4proto {verdict}"
                   for source in sources for verdict in ("tcp counter drop", "udp drop")))
     for host in guarded, translated:
-        add_chain(host, "state", "filter hook input",
+        add_chain(host, "guard", "filter hook input",
                   "iif kith0 meta l4proto { tcp, udp } ct state new drop")
     add_chain(translated, "mapping", "nat hook postrouting", f"udp sport {PORT} masquerade to :40000")
     lab.admit(lab.hosts)
