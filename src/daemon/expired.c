@@ -16,12 +16,21 @@ static bool must_wait(const struct kith_setup *s)
 	       !kith_clock_is_trusted();
 }
 
-/* Returns false if one of the blocked signals asks for a stop. */
-static bool pause_a_second(const sigset_t *blocked)
+/* Returns false if a signal asks for a stop. Handles it here because process 1 has no default
+ * action. */
+static bool pause_a_second(void)
 {
 	static const struct timespec second = {.tv_sec = 1};
-	const int got = sigtimedwait(blocked, NULL, &second);
+	sigset_t signals, before;
+	int got;
 
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGTERM);
+	sigaddset(&signals, SIGINT);
+	sigaddset(&signals, SIGHUP);
+	pthread_sigmask(SIG_BLOCK, &signals, &before);
+	got = sigtimedwait(&signals, NULL, &second);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return got != SIGTERM && got != SIGINT;
 }
 
@@ -54,17 +63,10 @@ int kith_expired_wait(struct kith_daemon *d, struct kith_setup *s, struct kith_r
 	const int days = kith_long_days(s->certificate.serial, s->certificate.not_after,
 					kith_clock_unix_ms() / 1000);
 	char cure[KITH_NAME_MAX + 128], flag[KITH_DAYS_FLAG_TEXT];
-	sigset_t signals, before;
 	int code = 0;
 
 	if (!must_wait(s))
 		return 0;
-	/* The default action would lose the queued log lines, and process 1 has none. */
-	sigemptyset(&signals);
-	sigaddset(&signals, SIGTERM);
-	sigaddset(&signals, SIGINT);
-	sigaddset(&signals, SIGHUP);
-	pthread_sigmask(SIG_BLOCK, &signals, &before);
 	snprintf(cure, sizeof cure,
 		 "set the clock; or on the host with the authority file: kith renew %s%s --file; "
 		 "then here: "
@@ -77,10 +79,9 @@ int kith_expired_wait(struct kith_daemon *d, struct kith_setup *s, struct kith_r
 	d->state.lock_fd = -1;
 	do {
 		kith_notify("WATCHDOG=1");
-		if (!pause_a_second(&signals))
+		if (!pause_a_second())
 			return kith_setup_blame(KITH_EEXPIRED, s, r);
 	} while (!try_again(d, s, &code, r));
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	kith_notify("STATUS=");
 	return code;
 }

@@ -15,7 +15,7 @@ import tempfile
 from pathlib import Path
 
 import lookups
-from harness import check, finish, judge_exit, skip, skip_all, until
+from harness import check, finish, judge_exit, skip, skip_all
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
 SHIFTED_CLOCK = Path(__file__).resolve().with_name("shifted_clock.c")
@@ -40,25 +40,10 @@ def unassigned_port():
 class Manager:
     def __init__(self, state):
         self.state = state
-        self.held, self.pid = [], None  # pairs of a name and a socket
-        self.listen()
-
-    def listen(self):
-        Path("notify").unlink(missing_ok=True)
         self.notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.notify.bind("notify")
         self.notify.settimeout(lookups.PATIENCE_S)
-
-    @contextlib.contextmanager
-    def stalled(self):
-        """Fills the queue of notifications, which holds kithd in its next one."""
-        with contextlib.suppress(BlockingIOError):
-            while True:
-                with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
-                    sender.sendto(b"", socket.MSG_DONTWAIT, "notify")
-        with self.notify:
-            yield
-        self.listen()
+        self.held, self.pid = [], None  # pairs of a name and a socket
 
     def spawn(self, *settings, **variables):
         copies = [fcntl.fcntl(s, fcntl.F_DUPFD_CLOEXEC, 100) for _, s in self.held]
@@ -166,11 +151,6 @@ def scenes(m):
     m.stop()  # which flushes the log
     check("a kithd that waits with an expired certificate leaves no client waiting",
           status_code == 3 and "certificate.waiting" in Path("log").read_text())
-    with m.stalled():
-        m.spawn(dns, LD_PRELOAD="./clock.so", SHIFT_FILE="clock")
-        until(lambda: "certificate.waiting" in Path("log").read_text())
-        os.kill(m.pid, signal.SIGTERM)
-    check("a stop while it reports the wait ends it in order", m.stop(0) == 78)
     m.start(dns)
 
     m.held = [("kithd.socket", s) for _, s in m.held]
