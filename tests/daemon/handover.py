@@ -15,7 +15,7 @@ import tempfile
 from pathlib import Path
 
 import lookups
-from harness import check, finish, judge_exit, skip, skip_all
+from harness import check, finish, judge_exit, skip, skip_all, until
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
 SHIFTED_CLOCK = Path(__file__).resolve().with_name("shifted_clock.c")
@@ -147,10 +147,10 @@ def scenes(m):
     subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", "clock.so", SHIFTED_CLOCK, "-ldl"],
                    check=True)
     m.start(dns, LD_PRELOAD="./clock.so", SHIFT_FILE="clock")
-    status_code = subprocess.call([*status, "5s"])
-    m.stop()  # which flushes the log
+    until(lambda: "certificate.waiting" in Path("log").read_text())
     check("a kithd that waits with an expired certificate leaves no client waiting",
-          status_code == 3 and "certificate.waiting" in Path("log").read_text())
+          subprocess.call([*status, "5s"]) == 3)
+    m.stop()
     m.start(dns)
 
     m.held = [("kithd.socket", s) for _, s in m.held]
