@@ -226,6 +226,24 @@ static void a_remembered_member_is_asked_before_a_cold_start(void **state)
 	cluster_free(&c);
 }
 
+/* The seed and one host start first, and all other addresses of their old snapshots refuse. */
+static void a_cold_start_waits_for_members_that_are_late(void **state)
+{
+	struct cluster *c = running(24);
+
+	(void)state;
+	stop_all(c);
+	cluster_run(c, 12 * HOUR_S * S);
+	start(c, 0);
+	start(c, 1);
+	stays_unready(c, 1, 1500 * MS, "joining too");
+	for (uint32_t i = 2; i < c->count; i++)
+		start(c, i);
+	becomes_ready(c, 1, 0, 5 * S);
+	assert_int_equal(cluster_offered(c, 1, 2, "web"), 80);
+	cluster_free(&c);
+}
+
 /* No honest member greets without finishing a sync, so the test sets what a greeting would. */
 static void a_ready_member_rules_out_a_cold_start_for_five_minutes(void **state)
 {
@@ -449,6 +467,7 @@ int main(void)
 		cmocka_unit_test(newcomers_wait_for_a_silent_seed_but_not_for_ever),
 		cmocka_unit_test(a_seed_that_has_left_delays_no_cold_start),
 		cmocka_unit_test(a_remembered_member_is_asked_before_a_cold_start),
+		cmocka_unit_test(a_cold_start_waits_for_members_that_are_late),
 		cmocka_unit_test(a_ready_member_rules_out_a_cold_start_for_five_minutes),
 		cmocka_unit_test(a_likely_first_host_is_a_newcomer_if_a_seed_refuses_it),
 		cmocka_unit_test(a_program_may_keep_the_verdict_to_itself),
