@@ -315,6 +315,33 @@ static void read_calm(const struct run *run, struct kith_stats stats[SWARM_HOSTS
 			kith_node_stats(run->swarm.cluster->nodes[i].node, &stats[i]);
 }
 
+static bool nobody_learns(struct cluster *c, void *arg)
+{
+	struct kith_view v;
+
+	for (uint32_t i = 0; i < c->count; i++) {
+		if (!is_live(arg, i))
+			continue;
+		cluster_view(c, i, &v);
+		if (v.learning)
+			return false;
+	}
+	return true;
+}
+
+/* Unready hosts go on synchronising after their only ready member has gone: for 30 s after its
+ * last frame, and for 30 s more on the reports of each other. */
+static void outlast_learning(struct run *run)
+{
+	struct cluster *c = run->swarm.cluster;
+
+	if (nobody_learns(c, run))
+		return;
+	CLUSTER_CHECK(c, cluster_try_wait(c, 60 * KITH_SECOND, nobody_learns, run),
+		      "not quiet: a host still waits for a ready member");
+	cluster_run(c, SWARM_STEADY);
+}
+
 /* A host that started when the faults stopped signs its inventory 30 s later, which may cost a sync. */
 static void stay_quiet(struct run *run, kith_us faults_end)
 {
@@ -325,6 +352,7 @@ static void stay_quiet(struct run *run, kith_us faults_end)
 	uint32_t i;
 
 	cluster_run(c, kith_us_elapsed(start, faults_end + 30 * KITH_SECOND + SWARM_STEADY));
+	outlast_learning(run);
 	read_calm(run, before);
 	cluster_run(c, SWARM_QUIET);
 	read_calm(run, after);
