@@ -10,7 +10,7 @@ enum { V4 = 1, V6 = 2, BOTH = 3, V6_FIRST = 7, GOSSIP = 0, SERVICE = 1, ROUND_S 
 
 static struct kith_directory *const d = &w.rpc.directory;
 static enum kith_dial_result results[2][2]; /* by kind of port, and family */
-static unsigned test_count, port_test_count, loss_percent;
+static unsigned test_count, port_test_count, loss_percent, tests_by_port[UINT16_MAX + 1];
 static struct kith_rng rng;
 
 static void set_results(int kind, enum kith_dial_result v4, enum kith_dial_result v6)
@@ -38,6 +38,7 @@ static void run_s(int length_s)
 			(void)kith_families_conclude(d, w.rpc.t.now, &t);
 			test_count++;
 			port_test_count += t.port != 0;
+			tests_by_port[t.port]++;
 		}
 		http_run(&w, KITH_SECOND);
 	}
@@ -211,6 +212,35 @@ static void a_large_cluster_is_sampled(void **state)
 	assert_true(test_count >= 200); /* an answer waits for these tests, so none is put off */
 	for (uint32_t i = 0; i < 200; i++)
 		assert_int_equal(families_of(kith_directory_offer(d, i)), BOTH);
+}
+
+/* ufw limit refuses a client's sixth connection to a port within 30 seconds. */
+static void an_outage_leaves_room_in_a_firewall_limit(void **state)
+{
+	enum { SERVERS = 240, FIRST_PORT = 20000, UFW_SPAN_S = 30, UFW_ALLOWED = 5 };
+
+	(void)state;
+	for (int i = 0; i < SERVERS; i++) {
+		struct kith_member *m;
+		char name[16];
+
+		(void)snprintf(name, sizeof(name), "m%d", i);
+		m = fake_node_add(w.rpc.node, name, KITH_STATUS_ALIVE, w.rpc.t.now);
+		add_ipv6(m);
+		fake_node_offer(w.rpc.node, m, "db", (uint16_t)(FIRST_PORT + i));
+	}
+	run_s(5);
+	(void)by_dns("db.service.kith");
+	run_s(UFW_SPAN_S);
+	assert_true(all_have(BOTH));
+	results[GOSSIP][1] = results[SERVICE][1] = KITH_DIAL_SILENT;
+	for (int span = 0; span < 10; span++) {
+		memset(tests_by_port, 0, sizeof(tests_by_port));
+		run_s(UFW_SPAN_S);
+		for (int i = 0; i < SERVERS; i++)
+			assert_in_range(tests_by_port[FIRST_PORT + i], 0, UFW_ALLOWED - 1);
+	}
+	assert_true(all_have(V4));
 }
 
 static void stored_results_apply_before_the_first_test(void **state)
@@ -429,6 +459,7 @@ int main(void)
 		TEST(loss_and_outages_change_no_answer),
 		TEST(a_common_fault_is_found_in_less_than_a_round),
 		TEST(a_large_cluster_is_sampled),
+		TEST(an_outage_leaves_room_in_a_firewall_limit),
 		TEST(stored_results_apply_before_the_first_test),
 		IDLE(only_a_lookup_starts_tests_and_they_end),
 		TEST(the_first_answer_waits_for_its_tests),
