@@ -71,7 +71,8 @@ class World:
                  "--host-record=pool.test,192.0.2.2", "--host-record=pool.test,192.0.2.3",
                  "--host-record=seed.test,127.0.0.7", "--host-record=seed.test.svc.test,127.0.0.8",
                  "--host-record=seeds.service.kith.internal,127.0.0.9", "--host-record=six.test,::1",
-                 "--local=/node.kith.internal/",
+                 "--local=/node.kith.internal/", "--host-record=db.service.dc2.consul,10.9.0.1",
+                 "--address=/consul.svc.test/10.9.0.1",
                  "--listen-address=fe80::53", "--server=/dead.test/10.9.0.66",
                  *(f"--host-record=t{i}.test,127.0.1.{i}" for i in range(1, 13)),
                  *(f"--srv-host=_many._udp.test,t{i}.test,1" for i in range(1, 13)),
@@ -410,6 +411,21 @@ def seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd(w):
     w.kith("deregister", "outer")
 
 
+def a_check_finds_a_name_of_another_datacenter_without_the_search_list(w):
+    w.restart((NSS[0], "127.0.0.1\nsearch svc.test\noptions ndots:5"))
+    w.configure("[dns]\ndomain = kith.internal\ndomain = consul\n")
+    for name, host in ("remote", "db.service.dc2.consul"), ("rooted", "db.service.dc2.consul."):
+        w.check_tcp(name, f"{host}:53")
+        w.kith("wait", f"service {name}>=1")
+        w.kith("deregister", name)
+    w.check_tcp("absent", "none.service.consul:53")
+    until(lambda: w.queries(r"query\[A\] none\.service\.consul ") > 1)  # the first run has ended
+    assert w.health("absent") == "critical"
+    assert w.queries(r"query.*consul\.svc\.test") == 0, "a cluster name got a search domain"
+    w.kith("deregister", "absent")
+    w.configure("")
+
+
 def a_seed_in_the_cluster_domain_comes_from_the_name_server(w):
     w.restart(NSS)
     assert w.join("seeds.service.kith.internal:1") == ["127.0.0.9:1"]
@@ -528,6 +544,7 @@ def main():
              a_link_local_name_server_answers, long_answers_are_sampled, localhost_needs_no_hosts_file,
              a_silent_first_name_server_fails_no_check, dead_names_end_before_a_join_does,
              *[seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd] * HAS_NSS,
+             *[a_check_finds_a_name_of_another_datacenter_without_the_search_list] * HAS_NSS,
              *[a_seed_in_the_cluster_domain_comes_from_the_name_server] * HAS_NSS,
              nsswitch_hides_no_name_of_the_name_server, a_lost_packet_holds_up_no_later_run_of_a_check,
              a_slow_answer_counts_after_fast_ones, *[hung_lookups_fail_no_other_http_check] * IS_GLIBC,

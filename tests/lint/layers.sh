@@ -56,8 +56,8 @@ doors_of() {
 	seal | core) echo kith/kith.h kith/trust.h ;;
 	lib | directory | query | host | agent) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
-	# nss/domains.h: it finds the names that libnss_kith takes or refuses, by the module's own rules.
-	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h ;;
+	# nss/domains.h, message.h: it finds the names that libnss_kith takes or refuses, by the module's own rules.
+	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h nss/message.h ;;
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
 	# wire/envelope.h: an insider withholds the events of others.
 	# seal/announcement.h: it signs the steps of a key rotation, as the command does.
