@@ -23,9 +23,9 @@ check "also in the template" checks_its_start "$top_builddir/kithd@.service"
 
 # Runs the command of kith-ready@.service with an unready kithd and one job of systemd.
 # shellcheck disable=SC2016 # the inner shell expands them
-ready_limit() { # UNIT STATE
+ready_limit() { # UNIT STATE [LIMIT]
 	sed -n "/^ExecStart=/,\$ { s/^ExecStart=[^']*'//; s/' %i\$//; s/[\$][\$]/\$/g; s|[^ ]*/kith wait|kith wait|; p; }" \
-		"$top_builddir/kith-ready@.service" | job=$1 state=$2 sh -c '
+		"$top_builddir/kith-ready@.service" | job=$1 state=$2 KITH_READY_LIMIT=${3-} sh -c '
 		kith() { echo "$4"; return 1; }
 		systemctl() { for pattern; do case $job in $pattern) echo "7 $job start $state"; esac; done; }
 		eval "$(cat)"' kithd | tail -n 1
@@ -33,6 +33,10 @@ ready_limit() { # UNIT STATE
 check "a tunnel waits only briefly for kithd" test "$(ready_limit wg-quick@wg0.service waiting)" = 10s
 check "a tunnel that is starting keeps the whole wait" test "$(ready_limit wg-quick@wg0.service running)" = 45s
 check "and so does any other unit" test "$(ready_limit nginx.service waiting)" = 45s
+check "OpenVPN does not wait for name lookups, so it shortens nothing" \
+	test "$(ready_limit openvpn-client@office.service waiting)" = 45s
+check "a drop-in sets the limit" test "$(ready_limit nginx.service waiting 2m)" = 2m
+check "also while a tunnel waits" test "$(ready_limit wg-quick@wg0.service waiting 45s)" = 45s
 
 if ! command -v systemd-analyze >/dev/null; then
 	skip "systemd understands the service" "systemd-analyze is missing"
