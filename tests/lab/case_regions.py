@@ -132,7 +132,9 @@ def regions(lab, mesh):
     explains(near, "web.service", "no IPv6 socket")
     expect(near, PRIVATE, "4")
     command(owner, "register", f"fixed:{PORT}", "--addr", PRIVATE["4"])
-    explains(far, "fixed.service", "10.1.0.1 is given instead of 192.0.2.1, because the instance")
+    explains(far, "fixed.service", "192.0.2.1 is given instead of 10.1.0.1, because zone east-a is not on")
+    command(owner, "register", f"public:{PORT}", "--addr", PUBLIC["4"])
+    explains(near, "public.service", "192.0.2.1 is given instead of 10.1.0.1, because the instance")
     server.stop()
 
 

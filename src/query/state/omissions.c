@@ -155,7 +155,8 @@ void kith_omissions_of_region(struct kith_writer *w, const struct kith_directory
 	    kith_addr_same_host(&m->addrs[chosen], &m->addrs[other]))
 		return;
 	given = own_addrs.len > 0 ? first_of_family(own_addrs, family) : m->addrs[chosen];
-	snprintf(reason, sizeof(reason), "zone %s is %s this host's private network", m->zone,
+	snprintf(reason, sizeof(reason), "%s%s is %s this host's private network",
+		 m->zone[0] != '\0' ? "zone " : "a member without a zone", m->zone,
 		 kith_regions_is_outside(&d->regions, m) ? "not on" : "on");
 	if (kith_addr_same_host(&given, &m->addrs[chosen]))
 		write_choice(w, m, given, m->addrs[other], reason, "see answers.private-zones");

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* answers.private-zones. The local host and n1 are in zone a, and n4 is in zone b. */
+#include "query/codec/json.h"
+#include "query/state/omissions.h"
 #include "unit/directory/grade_fixture.h"
 
 #define PRIVATE "10.1.0.4"
@@ -105,9 +107,50 @@ static void an_instance_follows_its_owner(void **state)
 	configure("c");
 	assert_true(becomes(PRIVATE_FIRST, PUBLIC_FIRST));
 	assert_true(stays(PUBLIC_FIRST));
-	assert_true(stays("\221" PACKED_PRIVATE));
 	assert_true(stays("\222" PACKED_PRIVATE "\25010.9.9.9"));
 	assert_true(stays("\223\245a.org" PACKED_PRIVATE PACKED_PUBLIC));
+}
+
+static void another_region_gets_the_public_address_for_the_private_one(void **state)
+{
+	(void)state;
+	configure("b");
+	assert_true(stays("\221" PACKED_PRIVATE));
+	assert_true(stays("\221" PACKED_PUBLIC));
+	configure("c");
+	assert_true(becomes("\221" PACKED_PRIVATE, "\221" PACKED_PUBLIC));
+	assert_true(gives("web.service.kith", PUBLIC) && !gives("web.service.kith", PRIVATE));
+	assert_true(becomes("\222\247fd00::4" PACKED_PRIVATE, "\222\2532001:db8::4" PACKED_PUBLIC));
+	assert_true(stays("\221" PACKED_PUBLIC));
+	assert_true(stays("\221\25010.9.9.9"));
+}
+
+static bool explains(const char *text)
+{
+	struct kith_writer out;
+	struct kith_buf buf;
+	bool has_text;
+
+	kith_buf_init(&buf, d->alloc, 1024);
+	kith_write_init(&out, &kith_form_json, &buf);
+	kith_omissions_of_region(&out, d, kith_directory_offer(d, FAR)->member, bytes(""), 4);
+	kith_buf_add(&buf, "", 1);
+	has_text = strstr((const char *)buf.p, text) != NULL;
+	kith_buf_fini(&buf);
+	return has_text;
+}
+
+static void the_explanation_names_no_empty_zone(void **state)
+{
+	(void)state;
+	configure("c");
+	assert_true(explains("because zone b is not on this"));
+	w.rpc.node->members[FAR].zone = "";
+	settle();
+	assert_true(explains("because a member without a zone is not on this"));
+	w.rpc.node->members[0].zone = "";
+	settle();
+	assert_true(explains("because a member without a zone is on this"));
 }
 
 int main(void)
@@ -117,6 +160,8 @@ int main(void)
 		TEST(the_zone_chooses_the_address),
 		TEST(only_a_new_address_raises_the_index),
 		TEST(an_instance_follows_its_owner),
+		TEST(another_region_gets_the_public_address_for_the_private_one),
+		TEST(the_explanation_names_no_empty_zone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
