@@ -4,7 +4,7 @@
 # kith config check refuses what a start would refuse, and checks a draft without an identity.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
-: "${tmp:?}" "${kithd:?}" "${out:=}" "${code:=}"
+: "${tmp:?}" "${kith:?}" "${kithd:?}" "${out:=}" "${code:=}"
 
 judge() { # STATE TEXT [FLAG...]
 	printf '[network]\nadvertise = 127.0.0.1\n%b\n' "$2" >"$tmp/x.conf"
@@ -24,6 +24,16 @@ judge a '[http]\nmonitor = 192.0.2.1/32\nlisten = 0.0.0.0\nlisten = [::]'
 claim_exit "two values that both cover IPv4" 78 "includes IPv4"
 judge a "[control]\nsocket = /$(printf %0110d 0)"
 claim_exit "a socket path that is too long" 78 "107 characters"
+
+regions='[answers]\nprivate-zones = east-*'
+judge a "$regions"
+claim_exit "private zones on a host without a zone cause a warning" 0 "this host has no zone"
+"$kith" admit b --zone east-a --authority "$tmp/test.authority" 2>/dev/null |
+	"$kith" -q join - --state "$tmp/b" --config "$tmp/conf.b"
+judge b "$regions"
+check "but not on a host with a zone" test "$code $(echo "$out" | grep -c private-zones)" = '0 0'
+judge absent "$regions" --draft
+check "or in a draft, which has no certificate" test "$code $(echo "$out" | grep -c private-zones)" = '0 0'
 
 judge absent '[service.web]\nport = 80'
 claim_exit "a host that has not joined cannot start" 78 "no identity file"
