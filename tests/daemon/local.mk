@@ -28,6 +28,7 @@ quick_scripts += \
 	%D%/pools.py \
 	%D%/renewal.py \
 	%D%/revoke.sh \
+	%D%/seed_listings.sh \
 	%D%/slips.py \
 	%D%/start.sh \
 	%D%/states.sh \
