@@ -9,6 +9,7 @@
 #include "files/seed.h"
 #include "host/advertise.h"
 #include "host/rebind.h"
+#include <kith/mesh.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,7 @@ static struct world {
 	struct kith_member members[MEMBERS];
 	bool has_servers; /* on every address */
 	bool has_pattern;
+	enum kith_mesh mesh;
 	struct kith_listens listens;
 	struct kith_advertise_inputs in;
 } w;
@@ -123,6 +125,13 @@ int __wrap_kith_node_members(const struct kith_node *n, uint32_t *cursor, struct
 		return 0;
 	*m = w.members[(*cursor)++];
 	return 1;
+}
+
+enum kith_mesh __wrap_kith_node_mesh(const struct kith_node *n);
+enum kith_mesh __wrap_kith_node_mesh(const struct kith_node *n)
+{
+	(void)n;
+	return w.mesh;
 }
 
 static bool next_service(const void *services, uint64_t *cursor, struct kith_bytes *addrs)
@@ -432,6 +441,34 @@ static void the_addresses_stay_while_no_route_leads_to_a_peer(void **state)
 	check_histories(waits);
 }
 
+/* The host has the cards 1 and 2. All members are behind the second, and no seed is proven. */
+static unsigned card_with_own_seed(enum kith_mesh mesh, struct kith_addr own_seed)
+{
+	w = (struct world){.mesh = mesh, .cluster_card = 2, .default_card = 1};
+	kith_rng_init_u64(&w.rng, 1);
+	configure(0);
+	for (unsigned card = 1; card <= 2; card++)
+		w.addresses[w.address_count++] =
+			(struct kith_route){.source = address(4, card, 1), .interface = card};
+	w.in.seed_count = 1;
+	w.seeds[0].addr = w.seed_addrs[0] = own_seed;
+	for (unsigned i = 0; i < MEMBERS; i++)
+		w.members[i] = (struct kith_member){.status = KITH_STATUS_ALIVE,
+						    .addrs = {address(4, 2, FIRST_PEER + i)},
+						    .addr_count = 1};
+	return choose((struct kith_advertised){0}).addrs[0].ip[1];
+}
+
+static void a_hub_advertises_its_seed_address(void **state)
+{
+	const struct kith_addr loopback = {.family = 4, .ip = {127, 0, 1, 1}};
+
+	(void)state;
+	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, address(4, 1, 1)), 1);
+	assert_int_equal(card_with_own_seed(KITH_MESH_FULL, address(4, 1, 1)), 2);
+	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, loopback), 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -440,6 +477,7 @@ int main(void)
 		cmocka_unit_test(a_working_address_is_not_given_up),
 		cmocka_unit_test(the_addresses_are_usable_and_lead_to_the_cluster),
 		cmocka_unit_test(the_addresses_stay_while_no_route_leads_to_a_peer),
+		cmocka_unit_test(a_hub_advertises_its_seed_address),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
