@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/reach.h"
 #include "base/addr.h"
+#include <string.h>
 
 const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m)
 {
@@ -29,4 +30,18 @@ bool kith_reach_is_required(const struct kith_node *node, const struct kith_memb
 		if (kith_addr_is_among(&seed.addr, m->addrs, m->addr_count))
 			return true;
 	return false;
+}
+
+bool kith_reach_is_only_hub(const struct kith_node *node, const struct kith_member *m)
+{
+	struct kith_member other;
+
+	if (kith_node_mesh(node) == KITH_MESH_FULL || !kith_reach_is_required(node, m))
+		return false;
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &other);)
+		if (other.status == KITH_STATUS_ALIVE && kith_reach_is_required(node, &other) &&
+		    kith_node_reach(node, &other.mid) == KITH_REACH_DIRECT &&
+		    memcmp(&other.mid, &m->mid, sizeof(m->mid)) != 0)
+			return false;
+	return true;
 }

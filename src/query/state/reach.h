@@ -12,5 +12,7 @@
 const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether this host must reach m directly. In a partial mesh, that holds only for seeds. */
 bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m);
+/* Returns whether m is the only live hub that this host of a partial mesh can use. */
+bool kith_reach_is_only_hub(const struct kith_node *node, const struct kith_member *m);
 
 #endif
