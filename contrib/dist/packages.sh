@@ -26,7 +26,7 @@ deb="build-essential debhelper git"
 archive="autoconf automake autopoint libtool make gcc g++ pkg-config cmake dpkg-dev musl-tools uthash-dev"
 check="binutils libcmocka-dev python3 iproute2 procps libfaketime faketime bind9-dnsutils curl jq"
 ci="g++ cmake xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin shellcheck dnsmasq-base
-	python3-consul nftables clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio
+	python3-consul nftables conntrack clang-format clang-tidy flake8 mypy zsh fish openssl python3-grpcio
 	python3-protobuf python3-requests musl-tools golang-go openssh-client netbase"
 command -v node >/dev/null || ci="$ci nodejs"
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git

@@ -26,7 +26,7 @@ struct kith_agent {
 	struct kith_udp *udp;
 	struct kith_tcp *tcp;
 	struct kith_poll_source datagrams[KITH_AGENT_SOCKETS_MAX],
-		listeners[KITH_AGENT_SOCKETS_MAX];
+		listeners[KITH_AGENT_SOCKETS_MAX], spares[KITH_SPARES_MAX];
 	kith_us accept_due; /* the end of a pause for lack of descriptors */
 
 	struct kith_seeder *seeder;

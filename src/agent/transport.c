@@ -13,6 +13,23 @@ static void on_datagrams(struct kith_poll_source *source, uint32_t events)
 	kith_udp_read(a->udp, source->fd, &a->poller.turn);
 }
 
+static bool watch_spare(void *ctx, size_t slot, int fd, bool is_open)
+{
+	struct kith_agent *a = ctx;
+	struct kith_poll_source *source = &a->spares[slot];
+
+	if (is_open) {
+		*source = (struct kith_poll_source){
+			.fd = fd, .on_ready = on_datagrams, .ctx = a, .is_urgent = true};
+		if (kith_fork_guard(fd) && kith_poller_watch(&a->poller, source, EPOLLIN))
+			return true;
+	} else {
+		kith_poller_watch(&a->poller, source, 0);
+	}
+	kith_fork_release(fd);
+	return false;
+}
+
 static void on_stream(struct kith_poll_source *source, uint32_t events)
 {
 	const uint32_t failed = EPOLLERR | EPOLLHUP;
@@ -83,7 +100,7 @@ static bool on_rebind(void *ctx, size_t i, bool is_open)
 
 bool kith_agent_transport_start(struct kith_agent *a)
 {
-	a->udp = kith_udp_new(a->node, &a->listens, a->netwatch, NULL, NULL);
+	a->udp = kith_udp_new(a->node, &a->listens, a->netwatch, NULL, watch_spare, a);
 	a->tcp = kith_tcp_new(&(struct kith_tcp_loop){
 		.node = a->node,
 		.netwatch = a->netwatch,

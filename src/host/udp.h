@@ -9,6 +9,7 @@
 
 #include "host/netwatch.h"
 #include "host/sockets.h"
+#include "host/spare.h"
 #include "host/turn.h"
 
 struct kith_udp;
@@ -17,15 +18,18 @@ struct kith_udp;
 typedef bool (*kith_udp_filter_f)(void *ctx, bool is_outgoing, const struct kith_addr *peer,
 				  const uint8_t *p, size_t len);
 
-/* Borrows its arguments; the filter may be NULL. Returns NULL without memory. */
+/* Borrows its arguments; the filter may be NULL. Both callbacks get ctx. Returns NULL without
+ * memory. */
 struct kith_udp *kith_udp_new(struct kith_node *node, const struct kith_listens *listens,
-			      struct kith_netwatch *netwatch, kith_udp_filter_f filter, void *ctx);
+			      struct kith_netwatch *netwatch, kith_udp_filter_f filter,
+			      kith_spare_watch_f watch_spare, void *ctx);
 void kith_udp_free(struct kith_udp **u);
-/* Reads one of the sockets until it is empty or the turn is spent. */
+/* Reads a listener or a spare socket until it is empty or the turn is spent. */
 void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn);
 /* Copies a datagram into the batch of the socket that fits `to`. A turn that replaces a provisional
  * address (host/netwatch.h) drops its datagrams, because they may carry the old member record. */
 void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len);
+/* Ends a turn. It may close spare sockets. */
 void kith_udp_flush(struct kith_udp *u);
 /* Returns the errno value with which this host refused its last datagram to a host, or 0. */
 int kith_udp_error(struct kith_udp *u, const struct kith_addr *to);

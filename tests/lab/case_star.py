@@ -220,7 +220,7 @@ def lost_path(lab):
 def blocked_udp(lab):
     branch = lab.hosts[1]
     branch.stop()
-    add_chain(branch, "deaf", "filter hook input", f"udp dport {PORT} drop")
+    add_chain(branch, "deaf", "filter hook input", "iif kith0 meta l4proto udp drop")
     branch.start()
     wait_for(lambda: "udp_blocked" in problems(branch), BOUND_S, "a host without UDP names the cause")
     check("and denies no service", code_and_count(begin_query(branch, "far.service")) == (2, 0))

@@ -7,6 +7,7 @@ A host's addresses end in its number. Every host, router and the internet is a n
 """
 
 import os
+import subprocess
 
 from lab import Host
 from networks.wiring import OWN_NAMESPACE, Router, feed, inside, ip, link, nft, sysctl, try_kernel
@@ -100,6 +101,18 @@ class Site:
             sysctl("ipv6/conf/wan/keep_addr_on_down", 1)
             ip("link set wan down", "link set wan up",
                *(f"route add default via {self._uplink(prefix)}254" for prefix in self.prefixes))
+
+    def translate(self, hook, *rules):
+        """Replaces the IPv4 rules of a NAT hook that precede the site's own. Old flows stay."""
+        with inside(self.namespace):
+            feed(["nft", "-f", "-"], [f"table ip {hook}", f"flush table ip {hook}",
+                                      f"table ip {hook} {{ chain c {{ type nat hook {hook} priority -100;",
+                                      *rules, "}; }"])
+
+    def run(self, *command):
+        """Runs a command on the router, and returns its output."""
+        with inside(self.namespace):
+            return subprocess.run(command, check=True, text=True, capture_output=True).stdout
 
     def filter(self, *rules):
         """Adds rules for the packets that the router forwards."""

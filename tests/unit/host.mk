@@ -23,3 +23,8 @@ tests_unit_host_test_host_seeds_LDADD = $(host_ldadd)
 tests_unit_host_test_host_seeds_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,--wrap=kith_node_mesh \
 	-Wl,--wrap=kith_node_view,--wrap=kith_node_members,--wrap=kith_node_reach,--wrap=kith_node_set_seeds \
 	-Wl,--wrap=kith_node_self
+
+unit_tests += %D%/host/test_host_spare
+tests_unit_host_test_host_spare_LDADD = $(host_ldadd)
+tests_unit_host_test_host_spare_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_view \
+	-Wl,--wrap=kith_node_members,--wrap=kith_node_member,--wrap=kith_node_reach,--wrap=kith_node_seeds

@@ -30,10 +30,29 @@ static void on_datagrams(struct ev_loop *loop, ev_io *io, int events)
 	kith_udp_read(t->udp, io->fd, current_turn(t));
 }
 
+static void watch_datagrams(struct kith_transport *t, ev_io *io, int fd)
+{
+	ev_io_init(io, on_datagrams, fd, EV_READ);
+	ev_set_priority(io, KITH_UDP_PRIORITY);
+	io->data = t;
+	ev_io_start(t->host->loop, io);
+}
+
+static bool watch_spare(void *ctx, size_t slot, int fd, bool is_open)
+{
+	struct kith_transport *t = ctx;
+
+	if (is_open)
+		watch_datagrams(t, &t->spares[slot], fd);
+	else
+		ev_io_stop(t->host->loop, &t->spares[slot]);
+	return true;
+}
+
 static bool inject_fault(void *ctx, bool is_outgoing, const struct kith_addr *peer,
 			 const uint8_t *p, size_t len)
 {
-	const struct kith_host *host = ctx;
+	const struct kith_host *host = ((const struct kith_transport *)ctx)->host;
 
 	return kith_chaos_takes(host->chaos, is_outgoing ? KITH_CHAOS_OUT : KITH_CHAOS_IN, peer, p,
 				len);
@@ -105,10 +124,7 @@ static bool watch_slot(void *ctx, size_t i, bool is_open)
 		kith_accept_stop(&t->listeners[i]);
 		return true;
 	}
-	ev_io_init(&t->datagrams[i], on_datagrams, l->udp, EV_READ);
-	ev_set_priority(&t->datagrams[i], KITH_UDP_PRIORITY);
-	t->datagrams[i].data = t;
-	ev_io_start(t->host->loop, &t->datagrams[i]);
+	watch_datagrams(t, &t->datagrams[i], l->udp);
 	kith_accept_start(&t->listeners[i], t->host, l->tcp, on_accepted, t);
 	t->listeners[i].is_ready = may_accept;
 	return true;
@@ -118,7 +134,7 @@ bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
 			  struct kith_listens *listens)
 {
 	t->host = host;
-	t->udp = kith_udp_new(host->node, listens, host->netwatch, inject_fault, host);
+	t->udp = kith_udp_new(host->node, listens, host->netwatch, inject_fault, watch_spare, t);
 	t->tcp = kith_tcp_new(&(struct kith_tcp_loop){
 		.node = host->node,
 		.netwatch = host->netwatch,

@@ -17,7 +17,7 @@ struct kith_transport {
 	struct kith_tcp *tcp;	/* owned */
 	struct kith_loop_turn turn;
 	const struct kith_listens *listens; /* borrowed; NULL until the start succeeds */
-	ev_io datagrams[2 * KITH_LISTENS_MAX];
+	ev_io datagrams[2 * KITH_LISTENS_MAX], spares[KITH_SPARES_MAX];
 	struct kith_accept listeners[2 * KITH_LISTENS_MAX];
 };
 
