@@ -102,4 +102,25 @@ void scenario_run_nat(struct scenario *s, const struct scenario_value *v)
 {
 	CLUSTER_CHECK(s->cluster, v[2].us > 0, "forget 0s lets no answer in: use 30s, for example");
 	place_in_sites(s, v, v[2].us);
+	for (uint32_t i = 0; i < v[0].host_count; i++)
+		s->cluster->net.hosts[v[0].hosts[i]].keeps_port =
+			v[3].given && strcmp(v[3].word, "keep") == 0;
+}
+
+static struct net_host *changed_host(struct scenario *s, const struct scenario_value *v, uint32_t i)
+{
+	s->cluster->net.changes++;
+	return &s->cluster->net.hosts[v[0].hosts[i]];
+}
+
+void scenario_run_forward(struct scenario *s, const struct scenario_value *v)
+{
+	for (uint32_t i = 0; i < v[0].host_count; i++)
+		changed_host(s, v, i)->is_forwarded = strcmp(v[1].word, "on") == 0;
+}
+
+void scenario_run_firewall(struct scenario *s, const struct scenario_value *v)
+{
+	for (uint32_t i = 0; i < v[0].host_count; i++)
+		changed_host(s, v, i)->rejects = strcmp(v[1].word, "rejects") == 0;
 }

@@ -86,13 +86,15 @@ void answers_rely(struct cluster_node *n, kith_us now, const struct kith_event *
 		(void)!kith_node_rely(n->node, now, &s.owner, true);
 }
 
-/* An insider can acknowledge a ping that it never got. */
+/* An insider can acknowledge a ping that it never got. A NAT that keeps the port lets a greeting in
+ * as an answer, and no datagram shows that it would stop a connection. */
 static void check_reach(struct cluster_node *n, const struct entry *e)
 {
 	struct cluster *c = n->cluster;
 
 	if (e->next_port != 0 && e->key.owner != CLUSTER_ANY &&
-	    kith_node_mesh(n->node) == KITH_MESH_PARTIAL && c->nodes[e->key.owner].insider == NULL)
+	    kith_node_mesh(n->node) == KITH_MESH_PARTIAL && c->nodes[e->key.owner].insider == NULL &&
+	    !c->net.hosts[e->key.owner].keeps_port)
 		CLUSTER_CHECK(c, !topology_hides(&c->net, n->index, e->key.owner),
 			      "%s names an instance of %s, which it cannot reach", n->name,
 			      c->nodes[e->key.owner].name);

@@ -18,11 +18,24 @@ void topology_place(struct net *net, uint32_t host, uint32_t first, kith_us forg
 	assert(h->flows_until != NULL);
 }
 
+static bool enters_site(const struct net_host *from, const struct net_host *to)
+{
+	return to->site != 0 && to->site != from->site && (from->site != 0 || to->forget_us > 0);
+}
+
 bool topology_hides(const struct net *net, uint32_t from, uint32_t to)
 {
-	const struct net_host *a = &net->hosts[from], *b = &net->hosts[to];
+	return enters_site(&net->hosts[from], &net->hosts[to]) && !net->hosts[to].is_forwarded;
+}
 
-	return b->site != 0 && b->site != a->site && (a->site != 0 || b->forget_us > 0);
+bool topology_rejects(const struct net *net, uint32_t from, uint32_t to)
+{
+	return net->hosts[to].rejects && topology_hides(net, from, to);
+}
+
+static uint16_t port_shift(const struct net_host *h)
+{
+	return h->keeps_port ? 0 : PORT_SHIFT;
 }
 
 /* Only outgoing datagrams refresh a flow, as RFC 4787, section 4.3, allows. */
@@ -30,15 +43,17 @@ bool topology_passes(struct net *net, uint32_t from, uint32_t to, struct kith_ad
 		     struct kith_addr *destination)
 {
 	const struct net_host *a = &net->hosts[from], *b = &net->hosts[to];
+	const uint16_t port = b->addrs[0].port;
 
-	if (topology_hides(net, from, to)) {
-		destination->port -= PORT_SHIFT;
-		return destination->port == b->addrs[0].port &&
-		       net->world->now < b->flows_until[from];
-	}
-	if (topology_hides(net, to, from)) {
+	if (a->forget_us > 0 && enters_site(b, a)) {
 		a->flows_until[to] = net->world->now + a->forget_us;
-		source->port += PORT_SHIFT;
+		source->port += port_shift(a);
 	}
+	if (!enters_site(a, b) || (b->is_forwarded && destination->port == port))
+		return true;
+	if (destination->port != (uint16_t)(port + port_shift(b)) ||
+	    net->world->now >= b->flows_until[from])
+		return false;
+	destination->port = port;
 	return true;
 }

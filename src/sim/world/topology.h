@@ -3,7 +3,8 @@
  * sim/world/topology.h: stars and NAT. Unlike a cut, they are no fault, and nothing heals them.
  *
  * A host of a site reaches that site and the hosts outside all sites. A site's NAT also changes the
- * source port, and lets only answers in.
+ * source port, and lets only answers in. The fields keeps_port, is_forwarded and rejects of struct
+ * net_host vary that. A host's address stands for its outer one, which a NAT never changes.
  */
 #ifndef KITH_SIM_TOPOLOGY_H
 #define KITH_SIM_TOPOLOGY_H
@@ -15,6 +16,8 @@
 void topology_place(struct net *net, uint32_t host, uint32_t first, kith_us forget_us);
 /* Returns whether `from` cannot open a flow to `to`. */
 bool topology_hides(const struct net *net, uint32_t from, uint32_t to);
+/* Returns whether a firewall answers a packet that opens no flow with a reset or an ICMP error. */
+bool topology_rejects(const struct net *net, uint32_t from, uint32_t to);
 /* Translates the ports of a datagram, and returns whether it gets through. */
 bool topology_passes(struct net *net, uint32_t from, uint32_t to, struct kith_addr *source,
 		     struct kith_addr *destination);
