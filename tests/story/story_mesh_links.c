@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: ISC */
+/* The purpose of each rule in core/mesh/link.c and greetings.c. */
+#include "story/mesh.h"
+
+/* With MANY unreachable members, a turn of the retries comes too late to hide a missing rule. */
+enum { HUB, SERVER, LAPTOP, DESK, MANY = 10 };
+
+static const struct kith_addr spare_ipv4 = {.family = 4, .port = 9, .ip = {192, 0, 2, 1}};
+static const struct kith_addr spare_ipv6 = {.family = 6, .port = 9, .ip = {0x20, 1, 0xd, 0xb8}};
+
+static void advertise_too(struct cluster *c, uint32_t i, struct kith_addr further)
+{
+	struct kith_addr addrs[] = {cluster_addr(c, i), further};
+
+	assert_int_equal(kith_node_advertise(cluster_node(c, i), cluster_clock(c, i), addrs, 2), 0);
+	process_tick(&c->nodes[i]);
+}
+
+/* LAPTOP and DESK share a site. */
+static struct cluster *with_office(void)
+{
+	struct cluster *c = mesh_new(1, 1, MANY);
+
+	mesh_place(c, DESK, LAPTOP);
+	return mesh_settle(c);
+}
+
+static struct cluster *with_forwarded_port(void)
+{
+	struct cluster *c = mesh_new(1, 1, 1);
+
+	c->net.hosts[LAPTOP].is_forwarded = true;
+	return mesh_settle(c);
+}
+
+/* --- source addresses ------------------------------------------------------------------------ */
+
+/* The simulator fails any datagram to a source that is older than 60 s. */
+static void the_source_of_a_reachable_member_expires_too(void **state)
+{
+	struct cluster *c = with_forwarded_port();
+
+	(void)state;
+	cluster_power_off(c, LAPTOP);
+	cluster_run(c, 61 * S);
+	assert_int_not_equal(mesh_sent(c, HUB, cluster_addr(c, LAPTOP), 10 * S), 0);
+	cluster_free(&c);
+}
+
+static void a_new_record_keeps_the_address_that_works(void **state)
+{
+	struct cluster *c = mesh_running(1, 2, 0);
+	const struct kith_addr addrs[] = {spare_ipv4, cluster_addr(c, SERVER)};
+
+	(void)state;
+	cluster_cut_one_way(c, SERVER, 2); /* only the hub brings the record */
+	assert_int_equal(
+		kith_node_advertise(cluster_node(c, SERVER), cluster_clock(c, SERVER), addrs, 2),
+		0);
+	process_tick(&c->nodes[SERVER]);
+	cluster_run(c, AT_ONCE);
+	assert_int_equal(mesh_peer(c, 2, SERVER)->record->body.addr_count, 2);
+	assert_int_equal(mesh_peer(c, 2, SERVER)->addr_index, 1);
+	cluster_free(&c);
+}
+
+static void a_hub_keeps_the_flow_of_a_quiet_laptop_open(void **state)
+{
+	struct cluster *c = mesh_new(1, 0, 2 * MANY);
+	const uint32_t quiet = c->count - 1;
+
+	(void)state;
+	for (uint32_t i = 0; i < quiet; i++)
+		mesh_start(c, i);
+	c->opts.timing.period = 60 * S;
+	mesh_settle(c);
+	for (int turn = 0; turn < 8; turn++) {
+		cluster_run(c, 16 * S);
+		assert_true(c->net.hosts[quiet].flows_until[HUB] > cluster_now(c) + 13 * S);
+	}
+	cluster_free(&c);
+}
+
+/* --- the reasons to greet -------------------------------------------------------------------- */
+
+static void a_laptop_finds_the_site_that_it_enters_without_a_hub(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, MANY);
+
+	(void)state;
+	cluster_cut_off(c, HUB);
+	cluster_cut_off(c, SERVER);
+	mesh_place(c, LAPTOP, DESK);
+	cluster_move(c, LAPTOP);
+	mesh_wait_reach(c, LAPTOP, DESK, KITH_REACH_DIRECT, AT_ONCE);
+	cluster_free(&c);
+}
+
+static void a_member_that_has_moved_must_answer_again(void **state)
+{
+	struct cluster *c = with_office();
+
+	(void)state;
+	mesh_place(c, DESK, DESK);
+	cluster_move(c, DESK);
+	mesh_wait_reach(c, LAPTOP, DESK, KITH_REACH_PENDING, S);
+	cluster_free(&c);
+}
+
+static void a_further_address_is_greeted(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, MANY);
+
+	(void)state;
+	advertise_too(c, DESK, spare_ipv4);
+	assert_int_not_equal(mesh_sent(c, LAPTOP, spare_ipv4, S), 0);
+	cluster_free(&c);
+}
+
+static void only_a_hub_is_greeted_in_a_second_family(void **state)
+{
+	(void)state;
+	for (uint32_t who = HUB; who <= SERVER; who++) {
+		struct cluster *c = mesh_running(1, 1, 1);
+
+		advertise_too(c, who, spare_ipv6);
+		assert_int_equal(mesh_sent(c, LAPTOP, spare_ipv6, S) > 0, who == HUB);
+		cluster_free(&c);
+	}
+}
+
+static void greetings_are_repeated_once_datagrams_arrive(void **state)
+{
+	struct cluster *c = mesh_new(1, MANY, 1);
+	const uint32_t laptop = c->count - 1;
+
+	(void)state;
+	for (uint32_t i = 0; i < laptop; i++) {
+		cluster_cut_udp(c, laptop, i);
+		mesh_start(c, i);
+	}
+	cluster_run(c, S);
+	mesh_start(c, laptop);
+	cluster_run(c, 8 * S);
+	cluster_heal(c);
+	mesh_wait_reach(c, laptop, HUB, KITH_REACH_DIRECT, 3 * S);
+	cluster_run(c, AT_ONCE);
+	for (uint32_t i = 0; i < laptop; i++)
+		assert_int_equal(mesh_reach(c, laptop, i), KITH_REACH_DIRECT);
+	cluster_free(&c);
+}
+
+static bool either_reaches(struct cluster *c, void *arg)
+{
+	(void)arg;
+	return mesh_reach(c, 1, 2) == KITH_REACH_DIRECT || mesh_reach(c, 2, 1) == KITH_REACH_DIRECT;
+}
+
+static void both_ends_use_a_path_that_one_has_found(void **state)
+{
+	struct cluster *c = mesh_new(1, 2, 0);
+
+	(void)state;
+	cluster_cut(c, 1, 2);
+	mesh_settle(c);
+	cluster_mend(c, 1, 2);
+	cluster_wait(c, 3 * S, either_reaches, NULL, "one end finds the path");
+	mesh_wait_reach(c, 1, 2, KITH_REACH_DIRECT, AT_ONCE);
+	mesh_wait_reach(c, 2, 1, KITH_REACH_DIRECT, AT_ONCE);
+	cluster_free(&c);
+}
+
+static void a_member_is_greeted_once_it_sends_from_its_address(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, MANY);
+
+	(void)state;
+	c->net.hosts[LAPTOP].keeps_port = c->net.hosts[LAPTOP].is_forwarded = true;
+	mesh_probe(c, LAPTOP, HUB);
+	mesh_wait_reach(c, HUB, LAPTOP, KITH_REACH_DIRECT, AT_ONCE);
+	cluster_free(&c);
+}
+
+static void a_laptop_that_wakes_elsewhere_finds_its_failed_members_at_once(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, 1);
+
+	(void)state;
+	cluster_cut_off(c, LAPTOP);
+	cluster_wait_status(c, LAPTOP, SERVER, KITH_STATUS_FAILED, 40 * S);
+	cluster_cut_off(c, HUB);
+	cluster_reconnect(c, LAPTOP);
+	cluster_move(c, LAPTOP);
+	cluster_wait_status(c, LAPTOP, SERVER, KITH_STATUS_ALIVE, 3 * ONE_WAY);
+	cluster_free(&c);
+}
+
+/* --- lost greetings and lost paths ----------------------------------------------------------- */
+
+static void a_fourth_greeting_follows_three_lost_ones(void **state)
+{
+	struct cluster *c = mesh_new(1, 1, MANY);
+
+	(void)state;
+	cluster_cut(c, LAPTOP, SERVER);
+	for (uint32_t i = 0; i < c->count; i++)
+		mesh_start(c, i);
+	mesh_wait_reach(c, LAPTOP, SERVER, KITH_REACH_RELAYED, 5 * S);
+	cluster_run(c, 4500 * MS);
+	cluster_mend(c, LAPTOP, SERVER);
+	mesh_wait_reach(c, LAPTOP, SERVER, KITH_REACH_DIRECT, 500 * MS + AT_ONCE);
+	cluster_free(&c);
+}
+
+static void one_lost_series_does_not_cost_a_member_its_address(void **state)
+{
+	struct cluster *c = with_forwarded_port();
+
+	(void)state;
+	c->net.hosts[LAPTOP].is_forwarded = false;
+	mesh_wait_sent(c, HUB, cluster_addr(c, LAPTOP), 17 * S);
+	cluster_run(c, 3 * S);
+	assert_int_equal(mesh_reach(c, HUB, LAPTOP), KITH_REACH_DIRECT);
+	cluster_free(&c);
+}
+
+/* Closes the laptop's paths to the first servers, and opens them once the laptop has noticed. */
+static void lose_paths(struct cluster *c, uint32_t laptop, uint32_t servers)
+{
+	for (uint32_t i = SERVER; i <= servers; i++)
+		cluster_cut(c, laptop, i);
+	for (uint32_t i = SERVER; i <= servers; i++)
+		mesh_wait_reach(c, laptop, i, KITH_REACH_RELAYED, 90 * S);
+	cluster_run(c, 61 * S); /* the servers forget its source too */
+	cluster_heal(c);
+}
+
+static void a_lost_path_is_retried_before_those_that_never_worked(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, MANY);
+
+	(void)state;
+	for (int turn = 0; turn < 2; turn++) {
+		lose_paths(c, LAPTOP, 1);
+		mesh_wait_reach(c, LAPTOP, SERVER, KITH_REACH_DIRECT, 3 * S);
+	}
+	cluster_free(&c);
+}
+
+static void lost_paths_return_together(void **state)
+{
+	struct cluster *c = mesh_running(1, 5, 1);
+
+	(void)state;
+	lose_paths(c, 6, 5);
+	cluster_run(c, 3 * S);
+	for (uint32_t i = SERVER; i <= 5; i++)
+		assert_int_equal(mesh_reach(c, 6, i), KITH_REACH_DIRECT);
+	cluster_free(&c);
+}
+
+static void members_that_start_together_retry_different_addresses(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, MANY);
+
+	(void)state;
+	for (int turn = 0; turn < MANY; turn++)
+		assert_in_range(mesh_sent(c, CLUSTER_ANY, cluster_addr(c, DESK), 2 * S), 0, 5);
+	cluster_free(&c);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_source_of_a_reachable_member_expires_too),
+		cmocka_unit_test(a_new_record_keeps_the_address_that_works),
+		cmocka_unit_test(a_hub_keeps_the_flow_of_a_quiet_laptop_open),
+		cmocka_unit_test(a_laptop_finds_the_site_that_it_enters_without_a_hub),
+		cmocka_unit_test(a_member_that_has_moved_must_answer_again),
+		cmocka_unit_test(a_further_address_is_greeted),
+		cmocka_unit_test(only_a_hub_is_greeted_in_a_second_family),
+		cmocka_unit_test(greetings_are_repeated_once_datagrams_arrive),
+		cmocka_unit_test(both_ends_use_a_path_that_one_has_found),
+		cmocka_unit_test(a_member_is_greeted_once_it_sends_from_its_address),
+		cmocka_unit_test(a_laptop_that_wakes_elsewhere_finds_its_failed_members_at_once),
+		cmocka_unit_test(a_fourth_greeting_follows_three_lost_ones),
+		cmocka_unit_test(one_lost_series_does_not_cost_a_member_its_address),
+		cmocka_unit_test(a_lost_path_is_retried_before_those_that_never_worked),
+		cmocka_unit_test(lost_paths_return_together),
+		cmocka_unit_test(members_that_start_together_retry_different_addresses),
+	};
+
+	return story_run(tests);
+}
