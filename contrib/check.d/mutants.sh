@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Plants one fault after the other into a copy of the core, and claims that a scenario or the swarm
-# catches each. The last column says what caught it; tests/sim/MUTANTS.md keeps a run.
+# Plants one fault after the other into a copy of the core, and claims that a story, a scenario or the
+# swarm catches each. The last column says what caught it; tests/sim/MUTANTS.md keeps a run.
 # With the word "find" it only claims that the place of each is still there.
 # Runs in the background.
 
@@ -32,8 +32,20 @@ swarm_holds() {
 	done
 }
 
+# story_fails NAME: the in-process test that MUTANTS.md names for the fault fails.
+story_fails() {
+	test=$(grep -F "| $1 |" "$top_srcdir/tests/sim/MUTANTS.md" | sed -n 's/.*| story \([a-z_]*\) |$/\1/p')
+	[ -n "$test" ] || return 1
+	story=$(cd "$top_srcdir" && grep -lw "$test" tests/story/*.c) || return 1
+	build_copy "$1" "${story%.c}" || return 1
+	caught="story $test"
+	CMOCKA_MESSAGE_OUTPUT=TAP prlimit --cpu=120 "$build/${story%.c}" 2>&1 | grep -q "^not ok [0-9]* - $test\$"
+}
+
 # catch NAME: the first that does not hold, beginning with the one in MUTANTS.md. Its name in $caught.
 catch() {
+	story_fails "$1" && return 0
+	build_copy "$1" kith-sim || return 1
 	known=$(grep -F "| $1 |" "$top_srcdir/tests/sim/MUTANTS.md" | sed -n 's/.*| scenario \([a-z_]*\).*/\1/p')
 	known=$top_srcdir/tests/scenario/$known.scn
 	[ -f "$known" ] && fails_with_some_seed "$known" && return 0
@@ -46,7 +58,6 @@ catch() {
 }
 
 claim_caught() { # NAME
-	build_copy "$1" kith-sim || return
 	if catch "$1"; then
 		ok "$1: $caught"
 	else
@@ -110,4 +121,5 @@ plant "any authority may replace a certificate" src/core/trust/replace.c \
 	's/if (!claim->has_issuer)$/if (claim->has_issuer)/'
 plant "verdict digests are not compared" src/core/detector/verdicts.c \
 	's/if (digest == local || /if (digest == local || local == 0 || /'
+. "$top_srcdir/contrib/check.d/mutants.mesh"
 done_testing

@@ -317,6 +317,12 @@ inside_faults() { # SRC
 }
 silent "sim looks into a node for insiders, baselines and keys only" inside_faults "$top_srcdir/src"
 
+mesh_faults() { # SRC
+	grep -rl --include='*.[ch]' -e '->mesh->' "$1" | grep -v '/core/mesh/' |
+		sed "s|.*|& reads the state of the mesh: add a function to core/mesh/mesh.h|"
+}
+silent "only core/mesh reads the state of the mesh" mesh_faults "$top_srcdir/src"
+
 # jansson is HTTP's alone, likewise.
 jansson_faults() { # SRC
 	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*<jansson' "$1/query" |
@@ -419,6 +425,8 @@ printf '%s\n' 'int core_fine(const char *, const char *);' '#include <string.h>'
 echo 'struct kith_twin {' | tee "$tmp/src/core/twin.h" >"$tmp/src/query/twin.h"
 loud "a struct tag with two meanings is caught" tag_faults "$tmp/src"
 loud "a query that includes ldns elsewhere is caught" ldns_faults "$tmp/src"
+echo 'return n->mesh->is_hub;' >"$tmp/src/core/peek.h"
+loud "a file that reads the state of the mesh is caught" mesh_faults "$tmp/src"
 loud "a checker that looks into the node is caught" inside_faults "$tmp/src"
 loud "a core that calls time() is caught by its include" include_faults core "$tmp/src"
 loud "a core that calls time() is caught by its symbol" symbol_faults core "$tmp/clock.o"

@@ -47,7 +47,7 @@ struct kith_round {
 	kith_us ping_at[3];
 	uint64_t stream; /* the TCP probe under way, 0 = none */
 	bool relay_begun;
-	bool began_direct, has_hub_nack, awaits_hub; /* see core/members/mesh.h */
+	bool began_direct, has_hub_nack, awaits_hub; /* see core/mesh/mesh.h */
 	bool is_light; /* pings only: the target is known to be stalled */
 	bool is_blind; /* the path was silent when it began */
 	bool is_new;   /* nothing was held against the target when it began */

@@ -12,7 +12,7 @@
 #include "core/members/evidence.h"
 #include "core/local/partner.h"
 #include "core/members/ledger.h"
-#include "core/members/mesh.h"
+#include "core/mesh/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/tomb.h"
 #include "core/members/trace.h"
@@ -273,7 +273,7 @@ static enum kith_store_result member_record(struct kith_node *n, struct kith_ent
 	if (p == NULL && e->way != KITH_STORE_BY_OWNER &&
 	    kith_tomb_covers(n, &e->head.owner, e->head.epoch, e->head.seq)) {
 		KITH_DROP(n, record_old);
-		if (e->deliverer != NULL && kith_mesh_is_hub(n, e->deliverer)) /* see mesh.c */
+		if (e->deliverer != NULL && kith_mesh_is_hub(n, e->deliverer)) /* see core/mesh/hubs.c */
 			kith_entry_want(n, e, &e->head.owner, e->head.epoch, e->head.seq);
 		return KITH_STORE_OLD;
 	}

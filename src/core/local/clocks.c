@@ -5,7 +5,7 @@
 #include "core/local/own.h"
 #include "core/local/rotate.h"
 #include "core/members/isolation.h"
-#include "core/members/mesh.h"
+#include "core/mesh/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/runtime/state.h"

@@ -3,7 +3,6 @@
 
 #include "base/mem.h"
 #include "core/members/census.h"
-#include "core/members/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/talk.h"
 #include "core/runtime/clock.h"
@@ -110,7 +109,7 @@ void kith_isolation_judge_soon(struct kith_node *n)
 
 	if (needs_census(n))
 		kith_timer_set_earlier(n, &ps->census, kith_us_max(n->now, ps->next_census_at));
-	else if (ps->isolated != (ps->has_mass_failure || n->mesh->lacks_hub))
+	else if (ps->isolated != (ps->has_mass_failure || n->peer_hooks->lacks_hub(n)))
 		kith_timer_set_earlier(n, &ps->census, n->now);
 }
 
@@ -130,7 +129,7 @@ void kith_isolation_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_peers *ps = n->peers;
 	const bool is_isolated =
-		n->mesh->lacks_hub ||
+		n->peer_hooks->lacks_hub(n) ||
 		(needs_census(n) ? is_over_a_third(n, take_census(n)) : ps->has_mass_failure);
 	const kith_us pause_us = is_isolated ? ISOLATED_PAUSE_PER_MEMBER_US : PAUSE_PER_MEMBER_US;
 	struct kith_event e = {.kind = is_isolated ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};

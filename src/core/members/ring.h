@@ -79,7 +79,7 @@ struct kith_peer *kith_ring_near_successor(const struct kith_node *n);
  * `count` in all. Returns how many there are. */
 uint32_t kith_ring_pick(struct kith_node *n, struct kith_peer **out, uint32_t got, uint32_t count,
 			const struct kith_peer *except, enum kith_where where);
-/* The same among the reachable members, instead of the neighbours (core/members/mesh.h). */
+/* The same among the reachable members, instead of the neighbours (core/mesh/mesh.h). */
 uint32_t kith_ring_pick_to_dial(struct kith_node *n, struct kith_peer **out, uint32_t count,
 				enum kith_where where);
 /* The observers of p: of its group the KITH_OBSERVERS_NEAR alive after it on the ring, and the next of

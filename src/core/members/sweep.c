@@ -4,7 +4,6 @@
 
 #include "core/members/isolation.h"
 #include "core/members/lost.h"
-#include "core/members/mesh.h"
 #include "core/members/tomb.h"
 #include "core/runtime/state.h"
 #include "core/trust/trust.h"
@@ -63,7 +62,7 @@ static bool is_due(const struct kith_node *n, const struct kith_peer *p)
 static void forget(struct kith_node *n, struct kith_peer *p)
 {
 	if (p->status != KITH_STATUS_LEFT && p->record->body.addr_count > 0 &&
-	    kith_mesh_is_reachable(n, p))
+	    n->peer_hooks->is_reachable(n, p))
 		kith_lost_add(n,
 			      &(struct kith_lost_addr){.addr = p->record->body.addrs[p->addr_index],
 						       .has_stopped = kith_peer_is_stopped(p),

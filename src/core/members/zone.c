@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "core/members/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/runtime/state.h"
@@ -93,7 +92,7 @@ void kith_zone_regroup(struct kith_node *n)
 	uint8_t other_group, other_circle;
 	uint64_t taken = 0;
 
-	zs->least = kith_mesh_has_groups(n) ? least_of_group(zs) : UINT32_MAX;
+	zs->least = n->peer_hooks->has_groups(n) ? least_of_group(zs) : UINT32_MAX;
 	for (z = zs->list; z < end; z++) {
 		z->is_group = z->is_group && z->present >= zs->least;
 		taken |= z->is_group ? UINT64_C(1) << z->group : 0;

@@ -46,7 +46,7 @@
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
 #include "core/members/lost.h"
-#include "core/members/mesh.h"
+#include "core/mesh/state.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/rtt.h"

@@ -3,7 +3,7 @@
 
 #include "core/local/join.h"
 #include "core/local/own.h"
-#include "core/members/mesh.h"
+#include "core/mesh/mesh.h"
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/trace.h"
@@ -126,7 +126,7 @@ bool kith_handout_on_keys(struct kith_node *n, struct kith_stream *s, const stru
 	struct kith_sync *y = s->sync;
 	/* A hub takes them only from a caller whose authority records it has taken too. */
 	const bool is_expected =
-		y->is_initiator || (n->mesh->is_partial && !s->is_revoked && !s->is_in_grace);
+		y->is_initiator || (kith_mesh_is_partial(n) && !s->is_revoked && !s->is_in_grace);
 
 	if (!is_expected || y->is_handout || y->has_lost_record || m->item_count == 0)
 		return false;

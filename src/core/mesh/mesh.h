@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/members/mesh.h: the state of a partial mesh, and the questions that other parts ask of it.
+ * core/mesh/mesh.h: the inputs of a partial mesh, and the questions that other parts ask of it.
  *
- * mesh.c has the rules and their reasons. It sends nothing; core/detector/greet.c does that. In a
- * full mesh every member is a reachable neighbour, no member is a hub, and no input has an effect.
+ * mesh.c defines the terms. This folder sends nothing; core/detector/greet.c does that. In a full
+ * mesh every member is a reachable neighbour, no member is a hub, and no input has an effect.
  */
 #ifndef KITH_CORE_MESH_H
 #define KITH_CORE_MESH_H
@@ -14,67 +14,24 @@
 
 enum { KITH_GREETING_NUMBER = 1 }; /* of its ping; the numbers of rounds start at 16 */
 
-struct kith_mesh_link {
-	struct kith_addr source; /* of the member's newest direct datagram; family 0: none counts */
-	kith_us source_at;
-	kith_us greet_at;	/* the next step of the greetings; KITH_NEVER: they are over */
-	kith_us greeted_at;	/* the last answer to one */
-	kith_us unanswered_at;	/* the end of the last series since then, or KITH_NEVER */
-	int32_t relayed_rtt_us; /* the last round trip through a hub */
-	uint8_t greet_step;
-	bool is_pending; /* the first greetings to these addresses are under way */
-	bool is_reachable, was_reachable;
-	bool is_hub;
-};
-
-struct kith_mesh_state {
-	bool is_partial;
-	bool is_hub;		      /* the local node is one */
-	bool lacks_hub;		      /* see kith_node_lacks_hub() */
-	struct kith_mesh_link *links; /* owned; by slot; NULL in a full mesh */
-	uint32_t link_room;
-	uint32_t hubs,
-		hub_rank; /* other hubs that can relay; those of them before the local node */
-	uint32_t neighbours_up;
-	uint32_t retry_cursors[2], turn;
-	kith_us patient_until, had_hub_at, heard_until, next_batch_at;
-	struct kith_timer timer; /* of the greetings */
-};
-
-static inline bool kith_mesh_is_neighbour(const struct kith_node *n, const struct kith_peer *p)
-{
-	return !n->mesh->is_partial || p->is_self || n->mesh->links[p->slot].source.family != 0;
-}
-
-static inline bool kith_mesh_is_reachable(const struct kith_node *n, const struct kith_peer *p)
-{
-	return !n->mesh->is_partial || p->is_self || n->mesh->links[p->slot].is_reachable;
-}
-
-static inline bool kith_mesh_is_hub(const struct kith_node *n, const struct kith_peer *p)
-{
-	return n->mesh->is_partial && n->mesh->links[p->slot].is_hub;
-}
-
-/* Counts this node too. */
-static inline uint32_t kith_mesh_neighbours_up(const struct kith_node *n)
-{
-	return n->mesh->is_partial ? n->mesh->neighbours_up : kith_peers_up(n);
-}
-
-/* Zones form no groups in a partial mesh, because the members of one may not reach each other. */
-static inline bool kith_mesh_has_groups(const struct kith_node *n)
-{
-	return !n->mesh->is_partial;
-}
-
 KITH_MUST_USE bool kith_mesh_init(struct kith_node *n);
 void kith_mesh_fini(struct kith_node *n);
 void kith_mesh_start(struct kith_node *n);
+/* Call it before the node has a member. */
+void kith_mesh_set_partial(struct kith_node *n, bool is_partial);
+bool kith_mesh_is_partial(const struct kith_node *n);
+bool kith_mesh_self_is_hub(const struct kith_node *n);
+/* See kith_node_lacks_hub(). */
+bool kith_mesh_lacks_hub(const struct kith_node *n);
+/* Counts this node too. */
+uint32_t kith_mesh_neighbours_up(const struct kith_node *n);
+bool kith_mesh_has_groups(const struct kith_node *n);
+
+/* --- links and greetings --- */
+
+bool kith_mesh_is_neighbour(const struct kith_node *n, const struct kith_peer *p);
+bool kith_mesh_is_reachable(const struct kith_node *n, const struct kith_peer *p);
 enum kith_reach kith_mesh_reach(const struct kith_node *n, const struct kith_peer *p);
-
-/* --- neighbours and greetings --- */
-
 /* Call it before p, which may be new, gets this record. Returns false without memory. */
 KITH_MUST_USE bool kith_mesh_on_record(struct kith_node *n, struct kith_peer *p,
 				       const struct kith_member_fact *record);
@@ -106,9 +63,14 @@ enum kith_greeting {
 bool kith_mesh_greets_family(const struct kith_node *n, const struct kith_peer *p, uint8_t family);
 /* Takes the step that is due for p, and returns what to send. */
 enum kith_greeting kith_mesh_take_greeting(struct kith_node *n, struct kith_peer *p);
+/* Returns when that step is due, or KITH_NEVER. */
+kith_us kith_mesh_greeting_at(const struct kith_node *n, const struct kith_peer *p);
+/* Ends a batch of greetings. The next one starts at next_at, but not within rest_us. */
+void kith_mesh_end_greetings(struct kith_node *n, kith_us rest_us, kith_us next_at);
 
 /* --- hubs --- */
 
+bool kith_mesh_is_hub(const struct kith_node *n, const struct kith_peer *p);
 /* Picks up to `count` random hubs that can relay, and returns their number. */
 uint32_t kith_mesh_pick_hubs(struct kith_node *n, struct kith_peer **out, uint32_t count,
 			     const struct kith_peer *except);

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: ISC */
+/* The hubs carry what cannot go directly: probes, queries, news and cluster keys. */
+#include "core/mesh/state.h"
+
+#include "core/trust/self.h"
+#include <kith/rotation.h>
+
+static const kith_us signing_gap_us = 30 * KITH_SECOND;
+
+bool kith_mesh_is_hub(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_partial && kith_mesh_link(n, p)->is_hub;
+}
+
+bool kith_mesh_can_relay(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_mesh_is_hub(n, p) && !p->is_self && kith_peer_is_up(p) &&
+	       kith_mesh_is_neighbour(n, p);
+}
+
+uint32_t kith_mesh_pick_hubs(struct kith_node *n, struct kith_peer **out, uint32_t count,
+			     const struct kith_peer *except)
+{
+	uint32_t seen = 0;
+
+	for (uint32_t i = 0; n->mesh->is_partial && count > 0 && i < n->peers->count; i++) {
+		struct kith_peer *p = kith_ring_at(n, i);
+		uint32_t place;
+
+		if (p == except || !kith_mesh_can_relay(n, p))
+			continue;
+		place = seen < count ? seen : kith_rng_below(&n->rng, seen + 1);
+		if (place < count)
+			out[place] = p;
+		seen++;
+	}
+	return seen < count ? seen : count;
+}
+
+/* Random neighbours would not do, because in an office nearly all of them are behind the same NAT. */
+uint32_t kith_mesh_pick_relays(struct kith_node *n, struct kith_peer **out, uint32_t count,
+			       const struct kith_peer *target)
+{
+	const uint32_t hubs = kith_mesh_pick_hubs(n, out, count, target);
+
+	return hubs > 0 ? hubs : kith_ring_pick(n, out, 0, count, target, KITH_ANYWHERE);
+}
+
+struct kith_peer *kith_mesh_stand_in(struct kith_node *n, struct kith_peer *p)
+{
+	struct kith_peer *to = p;
+
+	if (!kith_mesh_is_neighbour(n, p))
+		(void)kith_mesh_pick_hubs(n, &to, 1, p);
+	return to;
+}
+
+/* A branch cannot pass news on, and would need a sync for each change. So the hubs push news to each
+ * other, and share the remaining neighbours. A hub that stops cannot count on the other hubs. */
+bool kith_mesh_serves(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_mesh_state *m = n->mesh;
+
+	return !p->is_self && kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p) &&
+	       (kith_mesh_is_hub(n, p) || n->own->is_over ||
+		kith_ring_key(&p->record->mid) % (m->hubs + 1) == m->hub_rank);
+}
+
+/* A branch cannot dial a forgotten member for a proof of life. It asks its hub for a record above the
+ * tombstone instead, and the hub passes that on. The gap limits what an insider gains by asking. */
+bool kith_mesh_needs_new_record(const struct kith_node *n, const struct kith_peer *p,
+				uint32_t epoch, uint32_t seq)
+{
+	if (!n->mesh->is_partial || p->status != KITH_STATUS_ALIVE || epoch != p->record->epoch ||
+	    seq != p->record->seq)
+		return false;
+	return p->is_self ? n->now - n->own->signed_at >= signing_gap_us : n->mesh->is_hub;
+}
+
+/* Members fetch new cluster keys, but no hub can dial a member behind NAT that starts a rotation. */
+bool kith_mesh_owes_keys(const struct kith_node *n, const struct kith_peer *p)
+{
+	const uint64_t number = n->own->body.key_number;
+
+	if (!kith_mesh_is_hub(n, p) || p->record->body.key_number >= number ||
+	    p->record->body.proto_max < KITH_PROTOCOL_ROTATION)
+		return false;
+	for (uint32_t i = 0; i < n->peers->count; i++)
+		if (kith_mesh_can_relay(n, kith_ring_at(n, i)) &&
+		    kith_ring_at(n, i)->record->body.key_number >= number)
+			return false;
+	return true;
+}
+
+/* The member that is ahead calls a hub that lacks its first key. In a full mesh, the member that
+ * lacks that key does the calling. */
+bool kith_mesh_dials_with_second_key(const struct kith_node *n)
+{
+	return n->mesh->is_partial && n->gate_count > 1;
+}
+
+/* A hub charges its relaying to the data account. The relay account is sized for rare failures, but
+ * a hub relays for each branch all the time. */
+enum kith_traffic kith_mesh_relay_traffic(const struct kith_node *n)
+{
+	return n->mesh->is_hub ? KITH_TRAFFIC_REPAIR : KITH_TRAFFIC_RELAY;
+}

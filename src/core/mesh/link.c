@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: ISC */
+/* The state of the link to each member, and the address to which its datagrams go. */
+#include "core/mesh/state.h"
+
+#include "core/members/silence.h"
+
+/* Returns the state after an event. An event that is not listed for a state changes nothing. */
+static enum kith_link_state next_state(enum kith_link_state state, enum kith_link_event event)
+{
+	static const struct {
+		uint8_t from, on, to;
+	} transitions[] = {
+		{KITH_LINK_RELAYED, KITH_ON_GREET, KITH_LINK_GREETING},
+		{KITH_LINK_RELAYED, KITH_ON_DATAGRAM, KITH_LINK_INBOUND},
+		{KITH_LINK_GREETING, KITH_ON_DATAGRAM, KITH_LINK_HEARD},
+		{KITH_LINK_GREETING, KITH_ON_NO_ANSWER, KITH_LINK_RELAYED},
+		{KITH_LINK_HEARD, KITH_ON_ANSWER, KITH_LINK_DIRECT},
+		{KITH_LINK_HEARD, KITH_ON_NO_ANSWER, KITH_LINK_INBOUND},
+		{KITH_LINK_HEARD, KITH_ON_PATH_LOST, KITH_LINK_GREETING},
+		{KITH_LINK_INBOUND, KITH_ON_GREET, KITH_LINK_HEARD},
+		{KITH_LINK_INBOUND, KITH_ON_ANSWER, KITH_LINK_DIRECT},
+		{KITH_LINK_INBOUND, KITH_ON_PATH_LOST, KITH_LINK_RELAYED},
+		{KITH_LINK_DIRECT, KITH_ON_ADDRESS_LOST, KITH_LINK_INBOUND},
+		{KITH_LINK_DIRECT, KITH_ON_PATH_LOST, KITH_LINK_RELAYED},
+	};
+
+	for (size_t i = 0; i < sizeof(transitions) / sizeof(transitions[0]); i++)
+		if (transitions[i].from == state && transitions[i].on == event)
+			return transitions[i].to;
+	return state;
+}
+
+void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_link_event event)
+{
+	struct kith_mesh_link *l = kith_mesh_link(n, p);
+	const enum kith_link_state to = next_state(l->state, event);
+
+	if (to == l->state)
+		return;
+	l->state = (uint8_t)to;
+	l->was_direct |= to == KITH_LINK_DIRECT;
+	if (event == KITH_ON_PATH_LOST)
+		l->source.family = 0;
+	if (p->record != NULL)
+		kith_peer_changed(n, p);
+}
+
+/* In a full mesh, and to the local node, every link is direct. */
+static enum kith_link_state state_of(const struct kith_node *n, const struct kith_peer *p)
+{
+	return !n->mesh->is_partial || p->is_self ? KITH_LINK_DIRECT : kith_mesh_link(n, p)->state;
+}
+
+bool kith_mesh_is_neighbour(const struct kith_node *n, const struct kith_peer *p)
+{
+	return state_of(n, p) >= KITH_LINK_HEARD;
+}
+
+bool kith_mesh_is_reachable(const struct kith_node *n, const struct kith_peer *p)
+{
+	return state_of(n, p) >= KITH_LINK_DIRECT;
+}
+
+bool kith_mesh_is_pending(const struct kith_node *n, const struct kith_peer *p)
+{
+	return state_of(n, p) == KITH_LINK_GREETING || state_of(n, p) == KITH_LINK_HEARD;
+}
+
+enum kith_reach kith_mesh_reach(const struct kith_node *n, const struct kith_peer *p)
+{
+	if (kith_mesh_is_reachable(n, p))
+		return KITH_REACH_DIRECT;
+	if (kith_mesh_is_pending(n, p) && kith_peer_is_present(p))
+		return KITH_REACH_PENDING;
+	return kith_mesh_is_neighbour(n, p) ? KITH_REACH_INBOUND : KITH_REACH_RELAYED;
+}
+
+/* In a full mesh only the answers depend on direct paths. Here the gossip does too. */
+bool kith_mesh_tests_path(const struct kith_node *n, const struct kith_peer *p, bool has_services)
+{
+	return n->mesh->is_partial ? kith_mesh_is_neighbour(n, p) : has_services;
+}
+
+/* A missing path is no fault here, so the member does not stay silent or in doubt. */
+void kith_mesh_part(struct kith_node *n, struct kith_peer *p)
+{
+	if (!n->mesh->is_partial)
+		return;
+	kith_mesh_apply(n, p, KITH_ON_PATH_LOST);
+	kith_silence_direct(p);
+	kith_silence_end(n, p);
+}
+
+/* --- source addresses ------------------------------------------------------------------------ */
+
+bool kith_mesh_is_translated(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_partial && kith_mesh_link(n, p)->source.family != 0 &&
+	       kith_peer_lists(p, &kith_mesh_link(n, p)->source) < 0;
+}
+
+/* Somebody on the path can forge a source address, so it counts only for a while. */
+static bool is_source_old(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->now - kith_mesh_link(n, p)->source_at > KITH_MESH_SOURCE_LIFE_US;
+}
+
+const struct kith_addr *kith_mesh_destination(const struct kith_node *n, const struct kith_peer *p,
+					      const struct kith_addr *advertised)
+{
+	if (kith_mesh_is_translated(n, p) && !is_source_old(n, p))
+		return &kith_mesh_link(n, p)->source;
+	return advertised;
+}
+
+void kith_mesh_expire_source(struct kith_node *n, struct kith_peer *p)
+{
+	if (kith_mesh_is_translated(n, p) && is_source_old(n, p) && !kith_mesh_is_reachable(n, p))
+		kith_mesh_part(n, p);
+}
+
+/* The member keeps the address that it sends from. A new record would select its first address
+ * again, which is often a private one. */
+void kith_mesh_keep_address(const struct kith_node *n, struct kith_peer *p)
+{
+	const int index =
+		n->mesh->is_partial ? kith_peer_lists(p, &kith_mesh_link(n, p)->source) : -1;
+
+	if (index >= 0)
+		p->addr_index = (unsigned)index & 3;
+}
+
+/* A member does not know that it is behind NAT, so its neighbours keep its flows open. */
+bool kith_mesh_needs_keepalive(const struct kith_node *n, const struct kith_peer *p)
+{
+	return p->status == KITH_STATUS_ALIVE && kith_mesh_reach(n, p) == KITH_REACH_INBOUND &&
+	       n->now - kith_mesh_link(n, p)->source_at >= KITH_MESH_KEEPALIVE_US;
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A partial mesh (kith-protocol(7), PARTIAL MESHES).
+ *
+ * Roles
+ * - A hub advertises the address of a seed. It carries what other members cannot send directly.
+ * - A branch is a member that depends on the hubs to reach other sites, such as a laptop or a shop.
+ * - A neighbour has sent a datagram directly. Only neighbours get gossip and requests.
+ * - A reachable member has answered a greeting, which is a ping to its advertised addresses. Only
+ *   reachable members are dialled, and named in answers.
+ *
+ * The states of the link to a member; link.c has the transitions
+ *	state		neighbour	reachable	the last series of greetings
+ *	RELAYED		no		no		was not answered
+ *	GREETING	no		no		is under way
+ *	HEARD		yes		no		is under way
+ *	INBOUND		yes		no		was not answered, as behind NAT
+ *	DIRECT		yes		yes		was answered
+ *
+ * The timers
+ *	greeting	Three greetings, two probe timeouts apart, and a fourth 5 periods later.
+ *	retry		Each period, one unreachable member gets one more greeting.
+ *	verification	A reachable member behind NAT is greeted every 15 s.
+ *	keepalive	A neighbour behind NAT is probed after 15 quiet seconds.
+ *	source life	A source address expires after 60 quiet seconds.
+ *	patience	For 10 periods and 5 s after a start or an outage, silence is no evidence.
+ *	dial		Without a hub, the seeds are dialled every 2 periods; later every 8.
+ *
+ * This file surveys the links once a period, and derives the local node's own role from them.
+ */
+#include "core/mesh/state.h"
+
+#include "base/mem.h"
+#include "core/members/isolation.h"
+#include "core/trust/self.h"
+
+bool kith_mesh_init(struct kith_node *n)
+{
+	return kith_timer_init(n, &n->mesh->timer, KITH_TIMER_GREET, NULL);
+}
+
+void kith_mesh_fini(struct kith_node *n)
+{
+	kith_timer_fini(n, &n->mesh->timer);
+	kith_mem_free(&n->alloc, n->mesh->links);
+}
+
+void kith_mesh_set_partial(struct kith_node *n, bool is_partial)
+{
+	n->mesh->is_partial = is_partial;
+}
+
+bool kith_mesh_is_partial(const struct kith_node *n)
+{
+	return n->mesh->is_partial;
+}
+
+bool kith_mesh_self_is_hub(const struct kith_node *n)
+{
+	return n->mesh->is_hub;
+}
+
+bool kith_mesh_lacks_hub(const struct kith_node *n)
+{
+	return n->mesh->lacks_hub;
+}
+
+uint32_t kith_mesh_neighbours_up(const struct kith_node *n)
+{
+	return n->mesh->is_partial ? n->mesh->neighbours_up : kith_peers_up(n);
+}
+
+/* Zones form no groups in a partial mesh, because the members of one may not reach each other. */
+bool kith_mesh_has_groups(const struct kith_node *n)
+{
+	return !n->mesh->is_partial;
+}
+
+/* The host can change the seeds at any time. A hub that has announced a restart is not lost yet. */
+static void survey(struct kith_node *n)
+{
+	struct kith_mesh_state *m = n->mesh;
+	bool expects_hub = false, needs_hub = false;
+
+	m->hubs = m->neighbours_up = 0;
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		struct kith_peer *p = kith_ring_at(n, i);
+
+		kith_mesh_link(n, p)->is_hub = n->peer_hooks->is_seed(n, p->record);
+		kith_mesh_expire_source(n, p);
+		kith_mesh_verify_address(n, p);
+		if (p->is_self)
+			m->hub_rank = m->hubs;
+		m->neighbours_up += kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p);
+		m->hubs += kith_mesh_can_relay(n, p);
+		if (kith_peer_is_present(p) && kith_mesh_reach(n, p) == KITH_REACH_RELAYED)
+			needs_hub = true;
+		else if (kith_peer_is_present(p) && kith_mesh_is_hub(n, p))
+			expects_hub = true;
+	}
+	m->is_hub = kith_mesh_is_hub(n, n->own->peer);
+	m->lacks_hub = needs_hub && !expects_hub;
+	kith_isolation_judge_soon(n);
+}
+
+void kith_mesh_start(struct kith_node *n)
+{
+	struct kith_mesh_state *m = n->mesh;
+
+	if (!m->is_partial)
+		return;
+	m->had_hub_at = n->now;
+	/* Members that start together must not all retry the same address at once. */
+	m->turn = m->retry_cursors[0] = m->retry_cursors[1] =
+		kith_rng_below(&n->rng, KITH_MEMBERS_MAX);
+	kith_mesh_be_patient(n);
+	survey(n);
+	kith_timer_set(n, &m->timer, n->now);
+}
+
+/* A hub that returns cannot send to members behind NAT, so each of them has to call it. */
+bool kith_mesh_review(struct kith_node *n)
+{
+	struct kith_mesh_state *m = n->mesh;
+
+	survey(n);
+	m->turn++;
+	kith_mesh_retry_greeting(n);
+	if (m->hubs > 0 || m->is_hub) {
+		m->had_hub_at = n->now;
+		return false;
+	}
+	if (n->now - m->had_hub_at < KITH_FAILURE_RECENT)
+		return m->turn % KITH_MESH_DIAL_PERIODS == 0;
+	return m->turn % KITH_MESH_SLOW_DIAL_PERIODS == 0;
+}

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: ISC */
+/* The hubs are the witnesses of a failure: which silence counts as evidence, and when. */
+#include "core/mesh/state.h"
+
+#include "core/members/evidence.h"
+
+/* A hub also probes the live members that are not its neighbours. Otherwise only the predecessor of
+ * such a member would probe it, and that host may have forgotten it. */
+static struct kith_peer *find_unheard(const struct kith_node *n)
+{
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		struct kith_peer *p = kith_ring_at(n, (n->mesh->turn / 4 + i) % n->peers->count);
+
+		if (kith_peer_is_up(p) && kith_mesh_reach(n, p) == KITH_REACH_RELAYED)
+			return p;
+	}
+	return NULL;
+}
+
+/* Only a direct ack brings news and digests, and only a hub has those of other sites. */
+struct kith_peer *kith_mesh_probe_target(struct kith_node *n)
+{
+	struct kith_peer *p = NULL;
+
+	if (!n->mesh->is_partial)
+		return NULL;
+	if (n->mesh->turn / 2 % 2 == 1)
+		(void)kith_mesh_pick_hubs(n, &p, 1, NULL);
+	else if (n->mesh->is_hub)
+		p = find_unheard(n);
+	if (p == NULL)
+		(void)kith_ring_pick(n, &p, 0, 1, NULL, KITH_ANYWHERE);
+	return p;
+}
+
+void kith_mesh_on_relayed_ack(struct kith_node *n, const struct kith_peer *p, kith_us rtt_us)
+{
+	kith_mesh_link(n, p)->relayed_rtt_us = (int32_t)kith_us_min(rtt_us, KITH_RTT_MAX);
+}
+
+/* A relayed probe waits as long as the last one took, or each probe of a distant branch would ask
+ * all hubs. */
+kith_us kith_mesh_detour_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_mesh_is_neighbour(n, p) ? 0 : kith_mesh_link(n, p)->relayed_rtt_us;
+}
+
+/* An unreachable suspect has longer to answer, because no accepted connection can show that it has
+ * only paused. No answer names it meanwhile. */
+kith_us kith_mesh_pause_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_mesh_is_reachable(n, p) ? 0 : KITH_MESH_PAUSE_PERIODS * n->timing.period;
+}
+
+bool kith_mesh_needs_hub(const struct kith_node *n, const struct kith_peer *p)
+{
+	return !kith_mesh_is_neighbour(n, p) && !n->mesh->is_hub && n->mesh->hubs > 0;
+}
+
+/* For a while, the silence of an unreachable member is no evidence. After a hub's restart or
+ * outage, the members behind NAT must find it before it can reach them. */
+void kith_mesh_be_patient(struct kith_node *n)
+{
+	n->mesh->patient_until =
+		n->now + KITH_MESH_PATIENT_PERIODS * n->timing.period + KITH_HANDSHAKE_TIME;
+}
+
+void kith_mesh_on_return(struct kith_node *n, struct kith_peer *p)
+{
+	if (!n->mesh->is_partial)
+		return;
+	if (n->peers->has_mass_failure && n->now >= n->mesh->patient_until)
+		kith_mesh_be_patient(n);
+	kith_mesh_greet_anew(n, p);
+}
+
+/* A hub that completes a sync runs, so the lack of all datagrams is no evidence against it. */
+void kith_mesh_on_sync(struct kith_node *n, const struct kith_peer *p)
+{
+	if (kith_mesh_is_hub(n, p) && n->now >= n->mesh->heard_until)
+		kith_mesh_be_patient(n);
+}
+
+/* Between two branches, silence may mean a busy or dead hub. Suspicions would make it busier. */
+bool kith_mesh_trusts_silence(const struct kith_node *n, const struct kith_peer *p,
+			      bool is_reported)
+{
+	if (kith_mesh_needs_hub(n, p) || kith_mesh_reach(n, p) == KITH_REACH_PENDING ||
+	    n->now < n->mesh->patient_until)
+		return false;
+	return n->mesh->is_hub || kith_mesh_is_hub(n, p) || is_reported;
+}
+
+/* A hub's nack decides for a branch, so the hub's own probe must have failed too. A relayed ping
+ * also goes unanswered if it is lost, or if the target lacks the newest record of its sender. */
+bool kith_mesh_may_nack(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_case *c = kith_peer_case(p);
+
+	if (!n->mesh->is_hub)
+		return true;
+	if (kith_peer_is_up(p))
+		return c != NULL && c->own_rounds > 0;
+	return kith_mesh_is_reachable(n, p) || n->now >= n->mesh->patient_until;
+}
+
+/* A branch that was away may still list a dead member that its hubs have forgotten. */
+bool kith_mesh_nacks_unknown(const struct kith_node *n)
+{
+	return n->mesh->is_hub && n->now >= n->mesh->patient_until;
+}
