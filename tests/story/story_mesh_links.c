@@ -2,6 +2,8 @@
 /* The purpose of each rule in core/mesh/link.c and greetings.c. */
 #include "story/mesh.h"
 
+#include "sim/world/offers.h"
+
 /* With MANY unreachable members, a turn of the retries comes too late to hide a missing rule. */
 enum { HUB, SERVER, LAPTOP, DESK, MANY = 10 };
 
@@ -104,6 +106,68 @@ static void a_member_that_has_moved_must_answer_again(void **state)
 	mesh_place(c, DESK, DESK);
 	cluster_move(c, DESK);
 	mesh_wait_reach(c, LAPTOP, DESK, KITH_REACH_PENDING, S);
+	cluster_free(&c);
+}
+
+/* The process gets the processor 300 ms late, so it starts no round to test a path. */
+static void run_busy(struct cluster *c, uint32_t i, kith_us during_us)
+{
+	for (; during_us > 0; during_us -= 310 * MS) {
+		cluster_pause(c, i);
+		cluster_run(c, 300 * MS);
+		cluster_resume(c, i);
+		cluster_run(c, 10 * MS);
+	}
+}
+
+static void a_busy_laptop_that_has_moved_drops_its_former_site(void **state)
+{
+	struct cluster *c = with_office();
+
+	(void)state;
+	run_busy(c, DESK, 3 * S);
+	mesh_place(c, DESK, DESK);
+	cluster_move(c, DESK);
+	run_busy(c, DESK, 3 * S);
+	assert_int_equal(mesh_reach(c, DESK, LAPTOP), KITH_REACH_RELAYED);
+	assert_int_equal(mesh_reach(c, DESK, SERVER), KITH_REACH_DIRECT);
+	cluster_free(&c);
+}
+
+static void a_lost_series_costs_no_hub_and_no_path_of_an_address_that_stays(void **state)
+{
+	(void)state;
+	for (uint32_t who = HUB; who <= SERVER; who++) {
+		struct cluster *c = mesh_running(1, 1, 1);
+
+		cluster_cut(c, LAPTOP, who);
+		if (who == HUB)
+			cluster_move(c, LAPTOP);
+		else
+			advertise_too(c, LAPTOP, spare_ipv4);
+		cluster_run(c, 1500 * MS);
+		assert_int_equal(mesh_reach(c, LAPTOP, who), KITH_REACH_DIRECT);
+		cluster_free(&c);
+	}
+}
+
+/* The simulator fails an answer that names an unreachable instance. */
+static void a_host_of_the_former_site_is_not_named_when_it_returns(void **state)
+{
+	struct cluster *c = with_office();
+
+	(void)state;
+	assert_int_equal(cluster_offer(c, LAPTOP, "web", 80, 0), 0);
+	cluster_run(c, S);
+	cluster_crash(c, LAPTOP);
+	cluster_wait_status(c, DESK, LAPTOP, KITH_STATUS_FAILED, 20 * S);
+	mesh_place(c, DESK, DESK);
+	cluster_move(c, DESK);
+	cluster_run(c, 10 * S);
+	mesh_start(c, LAPTOP);
+	cluster_wait_status(c, DESK, LAPTOP, KITH_STATUS_ALIVE, 10 * S);
+	assert_int_not_equal(mesh_reach(c, DESK, LAPTOP), KITH_REACH_DIRECT);
+	assert_int_equal(cluster_offered(c, DESK, LAPTOP, "web"), 0);
 	cluster_free(&c);
 }
 
@@ -277,6 +341,9 @@ int main(void)
 		cmocka_unit_test(a_hub_keeps_the_flow_of_a_quiet_laptop_open),
 		cmocka_unit_test(a_laptop_finds_the_site_that_it_enters_without_a_hub),
 		cmocka_unit_test(a_member_that_has_moved_must_answer_again),
+		cmocka_unit_test(a_busy_laptop_that_has_moved_drops_its_former_site),
+		cmocka_unit_test(a_lost_series_costs_no_hub_and_no_path_of_an_address_that_stays),
+		cmocka_unit_test(a_host_of_the_former_site_is_not_named_when_it_returns),
 		cmocka_unit_test(a_further_address_is_greeted),
 		cmocka_unit_test(only_a_hub_is_greeted_in_a_second_family),
 		cmocka_unit_test(greetings_are_repeated_once_datagrams_arrive),

@@ -34,6 +34,15 @@ void kith_mesh_greet_all(struct kith_node *n)
 		kith_mesh_greet_anew(n, kith_ring_at(n, i));
 }
 
+/* A hub is reachable from every site. The rounds that test the other paths would take longer, and a
+ * busy node does not start them at all. */
+void kith_mesh_on_move(struct kith_node *n)
+{
+	for (uint32_t i = 0; n->mesh->is_partial && i < n->peers->count; i++)
+		if (!kith_mesh_is_hub(n, kith_ring_at(n, i)))
+			kith_mesh_apply(n, kith_ring_at(n, i), KITH_ON_SELF_MOVED);
+}
+
 static bool has_moved(const struct kith_peer *p, const struct kith_member_body *to)
 {
 	return !kith_addr_is_among(&p->record->body.addrs[p->addr_index], to->addrs,
@@ -184,10 +193,12 @@ void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p)
 
 /* A reachable member loses its address after two unanswered series, if it has sent a datagram from
  * another address in between. Loss can hide one series, and a pause can hide two. */
-static void end_unanswered(struct kith_node *n, const struct kith_peer *p)
+static void end_unanswered(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
 
+	if (l->state == KITH_LINK_UNPROVEN)
+		kith_mesh_part(n, p);
 	if (kith_mesh_is_translated(n, p) && l->source_at > l->unanswered_at)
 		kith_mesh_apply(n, p, KITH_ON_ADDRESS_LOST);
 	kith_mesh_apply(n, p, KITH_ON_NO_ANSWER);
@@ -218,7 +229,7 @@ enum kith_greeting kith_mesh_take_greeting(struct kith_node *n, struct kith_peer
 	/* A restarting member stays pending for a while, because restarts overlap in an upgrade. */
 	if (p->status == KITH_STATUS_RESTARTING) {
 		l->series = KITH_SERIES_CLOSING;
-		if (kith_mesh_is_pending(n, p))
+		if (kith_mesh_is_pending(n, p) || l->state == KITH_LINK_UNPROVEN)
 			l->greet_at = n->now + restart_wait_us;
 		return KITH_GREETING_NONE;
 	}

@@ -16,6 +16,7 @@
  *	HEARD		yes		no		is under way
  *	INBOUND		yes		no		was not answered, as behind NAT
  *	DIRECT		yes		yes		was answered
+ *	UNPROVEN	yes		yes		was answered before the local node moved
  *
  * The timers
  *	greeting	Three greetings, two probe timeouts apart, and a fourth 5 periods later.

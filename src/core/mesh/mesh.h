@@ -43,6 +43,8 @@ void kith_mesh_on_return(struct kith_node *n, struct kith_peer *p);
 void kith_mesh_on_datagram(struct kith_node *n, struct kith_peer *p, const struct kith_addr *from);
 /* The local address, key or standing has changed, so earlier greetings may have another result now. */
 void kith_mesh_greet_all(struct kith_node *n);
+/* The local node has lost an address, so each reachable member must answer its next greetings. */
+void kith_mesh_on_move(struct kith_node *n);
 /* Only in a partial mesh: p has answered a greeting. */
 void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p);
 /* Returns whether a relayed packet of p is a reason to test the direct path. */

@@ -25,6 +25,7 @@ enum kith_link_state {
 	KITH_LINK_HEARD,
 	KITH_LINK_INBOUND,
 	KITH_LINK_DIRECT,
+	KITH_LINK_UNPROVEN
 };
 
 enum kith_link_event {
@@ -32,6 +33,7 @@ enum kith_link_event {
 	KITH_ON_DATAGRAM,     /* the member has sent one directly */
 	KITH_ON_ANSWER,	      /* it has answered a greeting */
 	KITH_ON_NO_ANSWER,    /* it has missed a series of greetings */
+	KITH_ON_SELF_MOVED,   /* the local node has lost an address */
 	KITH_ON_ADDRESS_LOST, /* its advertised address no longer leads to it */
 	KITH_ON_PATH_LOST,    /* neither does its source address */
 };
