@@ -14,7 +14,7 @@
 static const struct sim_experiment *const experiments[] = {
 	&sim_autoscale,
 	&sim_availability,
-	&sim_bootstrap,
+	&sim_bootstrap, &sim_branches,
 	&sim_change,
 	&sim_churn,
 	&sim_crash,
@@ -24,6 +24,7 @@ static const struct sim_experiment *const experiments[] = {
 	&sim_heal,
 	&sim_insiders,
 	&sim_join,
+	&sim_laptops,
 	&sim_lifeguard,
 	&sim_lossy,
 	&sim_overload,

@@ -48,7 +48,8 @@ struct sim_experiment {
 	enum sim_exit (*run)(struct sim_trial *t);
 };
 
-extern const struct sim_experiment sim_autoscale, sim_availability, sim_crossing;
+extern const struct sim_experiment sim_autoscale, sim_availability, sim_branches, sim_crossing,
+	sim_laptops;
 extern const struct sim_experiment sim_bootstrap, sim_change, sim_churn, sim_crash, sim_crowd,
 	sim_flipflop, sim_heal, sim_insiders, sim_join, sim_lifeguard, sim_lossy, sim_partial, sim_regions,
 	sim_overload, sim_scale, sim_star, sim_storm, sim_worst;
