@@ -244,6 +244,13 @@ run star --clear --hosts 102 --runs 1 --json
 check "a star of 100 branches has no false failure, with 5 % loss too" exits 0
 check "without loss, its news is quick and its hubs send little" holds \
 	'rows[0]["change_max_s"] < 5 and rows[0]["death_max_s"] < 20 and rows[0]["hub_B_per_s"] < 10000'
+run branches --clear --hosts 63 --runs 1 --loss 0% --json
+check "three hubs watch 60 branches without a false failure" exits 0
+check "deaths and changes are known soon, and a branch sends little" holds \
+	'rows[0]["death_s"] < 12 and rows[0]["outage_s"] < 20 and rows[0]["change_s"] < 0.5 and rows[0]["branch_B_per_s"] < 120'
+run laptops --clear --hosts 150 --runs 1 --loss 0% --json
+check "laptops beside 100 servers have no false failure" exits 0
+check "and send little" holds 'rows[0]["branch_B_per_s"] < 250'
 run churn --hosts 16 --session 1m --length 3m --json
 check "churn" exits 0
 check "hosts came and went" holds 'rows[0]["lives"] > 10'

@@ -26,7 +26,7 @@ found_by() { "$sim" swarm --clear --same-key --one-link --no-readiness --seed "$
 
 check "thirty seeds hold" "$sim" swarm --clear --seed 1 --count 30
 check "thirty seeds hold in stars and behind NAT" "$sim" swarm --clear --partial --seed 1 --count 30
-for seed in 39 44 49 55 138 172 210 213 672 2044 2207 2568; do
+for seed in 39 44 49 55 138 172 210 213 297 672 2044 2207 2568; do
 	check "seed $seed of a partial mesh holds" "$sim" swarm --clear --partial --seed $seed
 done
 check "a first probe in a partial mesh allows for a far zone" "$sim" swarm --clear --partial --seed 27010649

@@ -22,6 +22,7 @@ struct kith_period_list {
 
 struct kith_period {
 	struct kith_timer timer;
+	struct kith_timer watch;  /* core/detector/watch.h */
 	struct kith_period_list near, far;
 	uint32_t turn;            /* counts periods: whose turn it is */
 	uint32_t slot;            /* the same, by the wall clock (core/detector/schedule.h) */

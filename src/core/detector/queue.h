@@ -46,6 +46,7 @@ enum kith_round_need {
 	X(HINT, "hint", PERIOD, ROUND, NOTHING)                                                    \
 	X(SUSPECT, "suspect", PERIOD, ROUND, CASE)                                                 \
 	X(SUCCESSOR, "successor", PERIOD, ROUND, NOTHING)                                          \
+	X(WATCH, "watch", PERIOD, ROUND, NOTHING)                                                  \
 	X(ZONE, "zone", PERIOD, ROUND, NOTHING)                                                    \
 	X(USED, "used", PERIOD, ROUND, NOTHING)                                                    \
 	X(UNREPORTED, "unreported", PERIOD, ROUND, BUDGET)                                         \

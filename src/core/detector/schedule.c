@@ -5,6 +5,7 @@
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/zone.h"
+#include "core/mesh/mesh.h"
 #include "core/runtime/state.h"
 #include "core/trust/self.h"
 
@@ -44,12 +45,15 @@ kith_us kith_schedule_next(const struct kith_node *n, uint32_t *slot)
 	const kith_us wall = kith_wall_unix_ms(n) * KITH_MS;
 	const uint32_t current = (uint32_t)(wall / period);
 	kith_us wait = -(wall % period);
+	uint32_t phase;
 
 	/* A late timer may fire just inside the next slot, which is then still to come. */
 	if (*slot + 1 != current) {
 		*slot = current;
 		wait += period;
 	}
-	wait += period * (2 * (kith_us)ring_index(n, *slot + 1) + 1) / 2 / n->peers->count;
+	/* The pings of a branch keep one phase, because the hubs notice a late one. */
+	phase = ring_index(n, kith_mesh_self_is_branch(n) ? 0 : *slot + 1);
+	wait += period * (2 * (kith_us)phase + 1) / 2 / n->peers->count;
 	return kith_us_add(n->now, kith_us_max(wait, KITH_MS));
 }

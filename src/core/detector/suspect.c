@@ -18,6 +18,7 @@
 #include "core/members/ring.h"
 #include "core/members/talk.h"
 #include "core/members/trace.h"
+#include "core/mesh/mesh.h"
 #include "core/runtime/state.h"
 #include "core/transport/gossip.h"
 #include "core/trust/fact.h"
@@ -139,6 +140,11 @@ static void judge(struct kith_node *n, struct kith_peer *p)
 
 	if (c == NULL || p->is_self || !kith_peer_is_up(p) || n->own->is_over)
 		return;
+	/* The hubs will bring the verdict, and could not relay the probes of all members. */
+	if (p->status == KITH_STATUS_ALIVE && c->own_rounds == 0 && kith_mesh_leaves_to_hubs(n, p)) {
+		kith_timer_set(n, &c->timer, next_purge(c));
+		return;
+	}
 	kith_evidence_weigh(n, p, &evidence, &need);
 	set_suspect(n, c, evidence, need);
 	if (judge_refusal(n, c))
@@ -331,6 +337,21 @@ void kith_suspect_witnessed(struct kith_node *n, struct kith_peer *p, const stru
 	judge(n, p);
 }
 
+/* The node signs no suspicion, because it has not probed the member. */
+void kith_suspect_adopt(struct kith_node *n, struct kith_peer *p, const struct kith_mid *hub)
+{
+	struct kith_case *c = kith_evidence_open(n, p);
+
+	if (c == NULL)
+		return;
+	c->has_witness = c->is_adopted = true;
+	c->witness = *hub;
+	remember(n, p, KITH_WHY_VERDICT, hub, 0, 0);
+	kith_timer_stop(n, &c->timer);
+	kith_evidence_discharge(n, c);
+	kith_peer_set_status(n, p, KITH_STATUS_FAILED, hub);
+}
+
 /* Other members can cause these rounds, so each suspect gets one a second at most. */
 static void corroborate(struct kith_node *n, struct kith_case *c, enum kith_round_cause cause)
 {
@@ -422,12 +443,14 @@ bool kith_suspect_received(struct kith_node *n, struct kith_peer *by, struct kit
 		   s->kind == KITH_SUSPICION_REFUSAL ? "refused" : "silent");
 	if (!kith_peer_is_up(target))
 		return true;
-	if (KITH_USES(n, CORROBORATION) && !c->own_triple && kith_ring_observes(n, target))
+	if (KITH_USES(n, CORROBORATION) && !c->own_triple &&
+	    (kith_ring_observes(n, target) || kith_mesh_observes(n, target)))
 		corroborate(n, c, s->kind == KITH_SUSPICION_REFUSAL ? KITH_CAUSE_REFUSAL
 								    : KITH_CAUSE_OBSERVER);
 	if (KITH_USES(n, CORROBORATION) && c->held_count == 1 && !kith_is_noisy(n, target) &&
-	    (s->path & KITH_PATH_TCP_ACCEPTED) == 0)
+	    (s->path & KITH_PATH_TCP_ACCEPTED) == 0 && !kith_mesh_self_is_branch(n))
 		kith_search_reported(n, target);
+	kith_mesh_on_suspicion(n, target);
 	kith_reach_reported(n, target);
 	judge(n, target);
 	return true;

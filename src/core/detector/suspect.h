@@ -35,6 +35,8 @@ struct kith_round_verdict {
 /* A round of ours on p failed. Who was alone, or is mute, concludes for itself, and tells nobody. */
 void kith_suspect_round_failed(struct kith_node *n, struct kith_peer *p,
 			       const struct kith_round_verdict *v);
+/* The hubs agree that p, which is up here and no neighbour, has failed. */
+void kith_suspect_adopt(struct kith_node *n, struct kith_peer *p, const struct kith_mid *hub);
 /* The member `by` has declared p failed, which is up here. */
 void kith_suspect_witnessed(struct kith_node *n, struct kith_peer *p, const struct kith_mid *by);
 /* p answered a round that began at `begun`. That also ends its failure. */

@@ -5,12 +5,14 @@
  *
  *	ack with another digest -> `failed` request -> `differ` reply -> core/detector/hints.h
  *
+ * In a partial mesh, a hint about a member that is no neighbour goes to core/mesh/votes.c instead.
  * Members are named by their key, the first 32 bits of the id. A collision costs a probe.
  */
 #ifndef KITH_CORE_VERDICTS_H
 #define KITH_CORE_VERDICTS_H
 
 #include <kith/types.h>
+#include <stdbool.h>
 
 struct kith_msg;
 struct kith_node;
@@ -25,7 +27,9 @@ struct kith_verdicts {
 	kith_us repeat_us; /* until the same two digests are compared again */
 	kith_us polled_at; /* the last extra probe, for a digest */
 	uint32_t next_tomb;
-	uint32_t next_key; /* where the next request starts, if one cannot list all */
+	uint32_t first_key; /* of the last request */
+	bool has_polled;    /* the hubs have got that request too */
+	uint32_t next_key;  /* where the next request starts, if one cannot list all */
 };
 
 /* Adds the digest of the failed members, unless it is 0. The ack must follow it. */
@@ -34,7 +38,7 @@ void kith_verdicts_add_digest(const struct kith_node *n, struct kith_packet *pk)
 void kith_verdicts_on_digest(struct kith_node *n, struct kith_peer *from, uint32_t digest);
 /* Answers a request with the members on which the two nodes disagree. */
 void kith_verdicts_on_failed(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
-/* Takes the hints of a reply, if it comes from the peer of the last exchange. */
+/* Takes the hints of a reply, if it comes from the peer of the last exchange or a polled hub. */
 void kith_verdicts_on_differ(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m);
 
 #endif

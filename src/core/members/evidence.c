@@ -136,6 +136,8 @@ void kith_evidence_weigh(const struct kith_node *n, const struct kith_peer *p, u
 	*need = others >= 3 ? 3 : 2; /* min(3, max(2, others)) */
 	if (c != NULL && c->own_rounds > 0)
 		sum = c->own_rounds + (c->has_witness && sum < *need - 1u ? *need - 1u : sum);
+	if (c != NULL && c->is_adopted && sum < *need)
+		sum = *need;
 	*evidence = (uint8_t)(sum > UINT8_MAX ? UINT8_MAX : sum);
 }
 

@@ -38,6 +38,7 @@ struct kith_case {
 	bool own_quiet;	    /* the last of them was not reported (core/detector/accuse.h) */
 	bool looked_alone;  /* no packet arrived during the round at looked_at */
 	bool has_witness;
+	bool is_adopted;	 /* the hubs have agreed on the failure (core/mesh/votes.c) */
 	struct kith_mid witness; /* it has declared the target failed (core/detector/verdicts.h) */
 	kith_us suspect_at;	 /* evidence reached 2, and damping lets it count; KITH_NEVER */
 	kith_us refused_at;	 /* `need` refusing witnesses; KITH_NEVER */
@@ -73,7 +74,7 @@ void kith_evidence_drop(struct kith_node *n, struct kith_case *c, int i);
 /* The target has failed: its suspicions no longer count against the limits of their signers. */
 void kith_evidence_discharge(struct kith_node *n, struct kith_case *c);
 /* Counts the evidence against p, and the amount needed to declare it failed. Once a local round has
- * failed, a witness counts for all the rest. */
+ * failed, a witness counts for all the rest. The agreement of the hubs counts for all. */
 void kith_evidence_weigh(const struct kith_node *n, const struct kith_peer *p, uint8_t *evidence,
 			 uint8_t *need);
 /* Returns the oldest suspicion that is not cleared, or NULL. */

@@ -65,9 +65,14 @@ void kith_peers_check_issuers(const struct kith_node *n)
 			    count_of_issuer(n, n->trust->table[i].is.id));
 }
 
+uint32_t kith_mid_failed_digest(const struct kith_mid *mid)
+{
+	return kith_get_u32(mid->b + 4) | 1;
+}
+
 uint32_t kith_peer_failed_digest(const struct kith_peer *p)
 {
-	return kith_peer_has_verdict(p) ? kith_get_u32(p->record->mid.b + 4) | 1 : 0;
+	return kith_peer_has_verdict(p) ? kith_mid_failed_digest(&p->record->mid) : 0;
 }
 
 bool kith_peers_issuer_has_room(const struct kith_node *n, const struct kith_certificate *c)

@@ -103,7 +103,7 @@ static struct kith_keys *derive(struct kith_node *n, struct kith_peer *p, struct
 		k->pair.window.last = t->last;
 		memset(k->pair.window.map, 0xff, sizeof(k->pair.window.map));
 	}
-	if (n->talks->keys_count >= KITH_KEYS_KEPT)
+	if (n->talks->keys_count >= KITH_KEYS_KEPT + n->peer_hooks->served(n))
 		make_room(n);
 	k->peer = p;
 	t->keys = k;

@@ -71,7 +71,10 @@ bool kith_mesh_on_record(struct kith_node *n, struct kith_peer *p,
 		return false;
 	m->links = links;
 	if (p->record == NULL) {
-		*kith_mesh_link(n, p) = (struct kith_mesh_link){.unanswered_at = KITH_NEVER};
+		*kith_mesh_link(n, p) = (struct kith_mesh_link){.pinged_at = KITH_NEVER,
+								.ping_due_at = KITH_NEVER,
+								.unanswered_at = KITH_NEVER,
+								.reported_turn = m->turn};
 	} else if (has_moved(p, &record->body)) {
 		if (kith_mesh_is_reachable(n, p))
 			kith_mesh_apply(n, p,
@@ -94,16 +97,19 @@ static void repeat_greetings(struct kith_node *n)
 			kith_mesh_greet_anew(n, kith_ring_at(n, i));
 }
 
-/* A datagram from an advertised address does not prove the way back, so it only starts greetings. */
+/* A datagram from an advertised address does not prove the way back, so it only starts greetings. A
+ * laptop whose flow has merely lapsed is not greeted again at each of its pings. */
 static bool invites_greeting(const struct kith_node *n, const struct kith_peer *p,
 			     const struct kith_addr *from)
 {
+	const struct kith_mesh_link *l = kith_mesh_link(n, p);
+
 	if (kith_mesh_is_reachable(n, p))
 		return false;
-	if (!kith_mesh_is_neighbour(n, p))
+	if (!kith_mesh_is_neighbour(n, p) && (l->source_at == 0 || l->was_direct))
 		return true;
-	return kith_mesh_link(n, p)->series == KITH_SERIES_SINGLE &&
-	       kith_peer_lists(p, from) >= 0 && kith_mesh_greets_family(n, p, from->family);
+	return l->series == KITH_SERIES_SINGLE && kith_peer_lists(p, from) >= 0 &&
+	       kith_mesh_greets_family(n, p, from->family);
 }
 
 void kith_mesh_on_datagram(struct kith_node *n, struct kith_peer *p, const struct kith_addr *from)
@@ -116,6 +122,7 @@ void kith_mesh_on_datagram(struct kith_node *n, struct kith_peer *p, const struc
 	if (invites_greeting(n, p, from))
 		start_series(n, p, KITH_SERIES_QUICK);
 	kith_mesh_apply(n, p, KITH_ON_DATAGRAM);
+	kith_mesh_on_answer_at(n, p, from);
 	kith_mesh_link(n, p)->source = *from;
 	kith_mesh_link(n, p)->source_at = n->now;
 }

@@ -12,14 +12,30 @@ bool kith_mesh_is_hub(const struct kith_node *n, const struct kith_peer *p)
 	return n->mesh->is_partial && kith_mesh_link(n, p)->is_hub;
 }
 
+void kith_mesh_on_answer_at(struct kith_node *n, const struct kith_peer *p,
+			    const struct kith_addr *addr)
+{
+	if (n->mesh->is_partial && kith_peer_lists(p, addr) >= 0 &&
+	    n->peer_hooks->is_seed_address(n, addr))
+		kith_mesh_link(n, p)->seed = *addr;
+}
+
+/* Any member can advertise a seed's address, but only the real hub answers there. */
+bool kith_mesh_is_proven_hub(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_mesh_is_hub(n, p) && kith_peer_lists(p, &kith_mesh_link(n, p)->seed) >= 0 &&
+	       n->peer_hooks->is_seed_address(n, &kith_mesh_link(n, p)->seed);
+}
+
 bool kith_mesh_can_relay(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_mesh_is_hub(n, p) && !p->is_self && kith_peer_is_up(p) &&
 	       kith_mesh_is_neighbour(n, p);
 }
 
-uint32_t kith_mesh_pick_hubs(struct kith_node *n, struct kith_peer **out, uint32_t count,
-			     const struct kith_peer *except)
+uint32_t kith_mesh_pick_among(struct kith_node *n, struct kith_peer **out, uint32_t count,
+			      const struct kith_peer *except,
+			      bool (*test)(const struct kith_node *n, const struct kith_peer *p))
 {
 	uint32_t seen = 0;
 
@@ -27,7 +43,7 @@ uint32_t kith_mesh_pick_hubs(struct kith_node *n, struct kith_peer **out, uint32
 		struct kith_peer *p = kith_ring_at(n, i);
 		uint32_t place;
 
-		if (p == except || !kith_mesh_can_relay(n, p))
+		if (p == except || !test(n, p))
 			continue;
 		place = seen < count ? seen : kith_rng_below(&n->rng, seen + 1);
 		if (place < count)
@@ -35,6 +51,12 @@ uint32_t kith_mesh_pick_hubs(struct kith_node *n, struct kith_peer **out, uint32
 		seen++;
 	}
 	return seen < count ? seen : count;
+}
+
+uint32_t kith_mesh_pick_hubs(struct kith_node *n, struct kith_peer **out, uint32_t count,
+			     const struct kith_peer *except)
+{
+	return kith_mesh_pick_among(n, out, count, except, kith_mesh_can_relay);
 }
 
 /* Random neighbours would not do, because in an office nearly all of them are behind the same NAT. */
@@ -64,6 +86,12 @@ bool kith_mesh_serves(const struct kith_node *n, const struct kith_peer *p)
 	return !p->is_self && kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p) &&
 	       (kith_mesh_is_hub(n, p) || n->own->is_over ||
 		kith_ring_key(&p->record->mid) % (m->hubs + 1) == m->hub_rank);
+}
+
+/* A hub's limits grow with its neighbours, because all of them ping it and get their news from it. */
+uint32_t kith_mesh_served(const struct kith_node *n)
+{
+	return n->mesh->is_hub ? n->mesh->neighbours_up : 0;
 }
 
 /* A branch cannot dial a forgotten member for a proof of life. It asks its hub for a record above the

@@ -117,9 +117,22 @@ const struct kith_addr *kith_mesh_destination(const struct kith_node *n, const s
 	return advertised;
 }
 
+bool kith_mesh_is_quiet(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->now - kith_mesh_link(n, p)->source_at >= KITH_MESH_KEEPALIVE_US;
+}
+
+/* A member does not know that it is behind NAT, so the hubs keep its flows open. Other members do
+ * so only without a hub, or a laptop would have to answer every server that it has greeted. */
+bool kith_mesh_keeps_flow(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_hub || n->mesh->proven_hubs == 0 || kith_mesh_is_hub(n, p);
+}
+
 void kith_mesh_expire_source(struct kith_node *n, struct kith_peer *p)
 {
-	if (kith_mesh_is_translated(n, p) && is_source_old(n, p) && !kith_mesh_is_reachable(n, p))
+	if (kith_mesh_is_translated(n, p) && !kith_mesh_is_reachable(n, p) &&
+	    (kith_mesh_keeps_flow(n, p) ? is_source_old(n, p) : kith_mesh_is_quiet(n, p)))
 		kith_mesh_part(n, p);
 }
 
@@ -132,11 +145,4 @@ void kith_mesh_keep_address(const struct kith_node *n, struct kith_peer *p)
 
 	if (index >= 0)
 		p->addr_index = (unsigned)index & 3;
-}
-
-/* A member does not know that it is behind NAT, so its neighbours keep its flows open. */
-bool kith_mesh_needs_keepalive(const struct kith_node *n, const struct kith_peer *p)
-{
-	return p->status == KITH_STATUS_ALIVE && kith_mesh_reach(n, p) == KITH_REACH_INBOUND &&
-	       n->now - kith_mesh_link(n, p)->source_at >= KITH_MESH_KEEPALIVE_US;
 }

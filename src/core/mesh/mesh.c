@@ -4,7 +4,9 @@
  *
  * Roles
  * - A hub advertises the address of a seed. It carries what other members cannot send directly.
- * - A branch is a member that depends on the hubs to reach other sites, such as a laptop or a shop.
+ *   A proven hub has also answered at that address, and only its verdicts count.
+ * - A branch is a member that the hubs must watch, such as a laptop or a shop: at most half of the
+ *   members are its neighbours, or its predecessor on the ring does not probe it.
  * - A neighbour has sent a datagram directly. Only neighbours get gossip and requests.
  * - A reachable member has answered a greeting, which is a ping to its advertised addresses. Only
  *   reachable members are dialled, and named in answers.
@@ -22,7 +24,11 @@
  *	greeting	Three greetings, two probe timeouts apart, and a fourth 5 periods later.
  *	retry		Each period, one unreachable member gets one more greeting.
  *	verification	A reachable member behind NAT is greeted every 15 s.
- *	keepalive	A neighbour behind NAT is probed after 15 quiet seconds.
+ *	hub ping	A branch pings one hub in each period.
+ *	watch		A hub probes a neighbour whose ping is one probe timeout late.
+ *	keepalive	A hub probes a neighbour behind NAT after 15 quiet seconds. For other members,
+ *			it ceases to be a neighbour then.
+ *	poll		After 12 periods without agreement of the hubs, the node probes a suspect itself.
  *	source life	A source address expires after 60 quiet seconds.
  *	patience	For 10 periods and 5 s after a start or an outage, silence is no evidence.
  *	dial		Without a hub, the seeds are dialled every 2 periods; later every 8.
@@ -83,17 +89,16 @@ static void survey(struct kith_node *n)
 	struct kith_mesh_state *m = n->mesh;
 	bool expects_hub = false, needs_hub = false;
 
-	m->hubs = m->neighbours_up = 0;
+	m->hubs = m->proven_hubs = m->neighbours_up = 0;
 	for (uint32_t i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 
 		kith_mesh_link(n, p)->is_hub = n->peer_hooks->is_seed(n, p->record);
-		kith_mesh_expire_source(n, p);
-		kith_mesh_verify_address(n, p);
 		if (p->is_self)
 			m->hub_rank = m->hubs;
 		m->neighbours_up += kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p);
 		m->hubs += kith_mesh_can_relay(n, p);
+		m->proven_hubs += kith_mesh_can_relay(n, p) && kith_mesh_is_proven_hub(n, p);
 		if (kith_peer_is_present(p) && kith_mesh_reach(n, p) == KITH_REACH_RELAYED)
 			needs_hub = true;
 		else if (kith_peer_is_present(p) && kith_mesh_is_hub(n, p))
@@ -101,6 +106,7 @@ static void survey(struct kith_node *n)
 	}
 	m->is_hub = kith_mesh_is_hub(n, n->own->peer);
 	m->lacks_hub = needs_hub && !expects_hub;
+	kith_mesh_judge_branch(n);
 	kith_isolation_judge_soon(n);
 }
 
@@ -111,8 +117,8 @@ void kith_mesh_start(struct kith_node *n)
 	if (!m->is_partial)
 		return;
 	m->had_hub_at = n->now;
-	/* Members that start together must not all retry the same address at once. */
-	m->turn = m->retry_cursors[0] = m->retry_cursors[1] =
+	/* Members that start together must not all send to the same address at once. */
+	m->turn = m->hub_cursor = m->neighbour_cursor = m->retry_cursors[0] = m->retry_cursors[1] =
 		kith_rng_below(&n->rng, KITH_MEMBERS_MAX);
 	kith_mesh_be_patient(n);
 	survey(n);
@@ -124,6 +130,10 @@ bool kith_mesh_review(struct kith_node *n)
 {
 	struct kith_mesh_state *m = n->mesh;
 
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		kith_mesh_expire_source(n, kith_ring_at(n, i));
+		kith_mesh_verify_address(n, kith_ring_at(n, i));
+	}
 	survey(n);
 	m->turn++;
 	kith_mesh_retry_greeting(n);

@@ -2,8 +2,9 @@
 /*
  * core/mesh/mesh.h: the inputs of a partial mesh, and the questions that other parts ask of it.
  *
- * mesh.c defines the terms. This folder sends nothing; core/detector/greet.c does that. In a full
- * mesh every member is a reachable neighbour, no member is a hub, and no input has an effect.
+ * mesh.c defines the terms. This folder sends nothing; greet.c, watch.c and verdicts.c of
+ * core/detector/ do that. In a full mesh every member is a reachable neighbour, no member is a hub,
+ * and no input has an effect.
  */
 #ifndef KITH_CORE_MESH_H
 #define KITH_CORE_MESH_H
@@ -21,6 +22,7 @@ void kith_mesh_start(struct kith_node *n);
 void kith_mesh_set_partial(struct kith_node *n, bool is_partial);
 bool kith_mesh_is_partial(const struct kith_node *n);
 bool kith_mesh_self_is_hub(const struct kith_node *n);
+bool kith_mesh_self_is_branch(const struct kith_node *n);
 /* See kith_node_lacks_hub(). */
 bool kith_mesh_lacks_hub(const struct kith_node *n);
 /* Counts this node too. */
@@ -54,7 +56,6 @@ void kith_mesh_part(struct kith_node *n, struct kith_peer *p);
 /* Returns where a datagram for this advertised address of p must go. */
 const struct kith_addr *kith_mesh_destination(const struct kith_node *n, const struct kith_peer *p,
 					      const struct kith_addr *advertised);
-bool kith_mesh_needs_keepalive(const struct kith_node *n, const struct kith_peer *p);
 
 enum kith_greeting {
 	KITH_GREETING_NONE,
@@ -73,6 +74,12 @@ void kith_mesh_end_greetings(struct kith_node *n, kith_us rest_us, kith_us next_
 /* --- hubs --- */
 
 bool kith_mesh_is_hub(const struct kith_node *n, const struct kith_peer *p);
+/* p has sent an authenticated datagram from this address, or has accepted a stream there. */
+void kith_mesh_on_answer_at(struct kith_node *n, const struct kith_peer *p,
+			    const struct kith_addr *addr);
+bool kith_mesh_is_proven_hub(const struct kith_node *n, const struct kith_peer *p);
+/* Returns the number of members that this node serves as a hub, or 0. */
+uint32_t kith_mesh_served(const struct kith_node *n);
 /* Picks up to `count` random hubs that can relay, and returns their number. */
 uint32_t kith_mesh_pick_hubs(struct kith_node *n, struct kith_peer **out, uint32_t count,
 			     const struct kith_peer *except);
@@ -91,10 +98,46 @@ bool kith_mesh_owes_keys(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether a call to a hub that missed a rotation may use the second accepted key. */
 bool kith_mesh_dials_with_second_key(const struct kith_node *n);
 
-/* --- failure detection --- */
+/* --- the hubs watch the branches --- */
 
-/* Returns the target of a regular probe that is not the ring successor's, or NULL for the usual one. */
-struct kith_peer *kith_mesh_probe_target(struct kith_node *n);
+/* Returns the target of the regular probe whose turn is p's: p, another member, or NULL. */
+struct kith_peer *kith_mesh_probe_target(struct kith_node *n, struct kith_peer *p);
+/* p has answered a round directly, with another view digest or the same. */
+void kith_mesh_on_root(struct kith_node *n, const struct kith_peer *p, bool differs);
+/* Returns the hub that a branch must ping in this period, or NULL. */
+struct kith_peer *kith_mesh_next_hub(struct kith_node *n);
+/* p has sent the first ping of a round directly. */
+void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p);
+/* Only in a partial mesh: returns when p's silence needs a probe, or KITH_NEVER. */
+kith_us kith_mesh_watch_at(const struct kith_node *n, const struct kith_peer *p);
+/* That probe has been requested. */
+void kith_mesh_on_watched(struct kith_node *n, const struct kith_peer *p);
+/* Returns whether a suspicion of p starts a round here, as it does at p's observers. */
+bool kith_mesh_observes(const struct kith_node *n, const struct kith_peer *p);
+/* The case of p has got a suspicion. */
+void kith_mesh_on_suspicion(struct kith_node *n, const struct kith_peer *p);
+
+/* --- the verdicts of the hubs --- */
+
+enum { KITH_POLLED_HUBS = 3 };
+enum kith_poll {
+	KITH_POLL_OPEN,
+	KITH_POLL_AGREED, /* all polled hubs list the member as failed */
+	KITH_POLL_STUCK	  /* they have not agreed for so long that the node must probe it */
+};
+/* Returns whether the node polls the hubs about p, instead of probing p. */
+bool kith_mesh_leaves_to_hubs(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether the node may name its failed members to this peer. */
+bool kith_mesh_shares_verdicts(const struct kith_node *n, const struct kith_peer *asker);
+/* Discards all votes, chooses the hubs to ask, and returns their number, which may be 0. */
+uint32_t kith_mesh_begin_poll(struct kith_node *n, struct kith_peer *out[KITH_POLLED_HUBS]);
+bool kith_mesh_is_polled(const struct kith_node *n, const struct kith_peer *p);
+/* `voter` lists p as failed. The vote of a member that was not polled only keeps the poll open. */
+enum kith_poll kith_mesh_vote(struct kith_node *n, const struct kith_peer *voter,
+			      const struct kith_peer *p);
+
+/* --- rounds through a hub --- */
+
 void kith_mesh_on_sync(struct kith_node *n, const struct kith_peer *p);
 void kith_mesh_on_relayed_ack(struct kith_node *n, const struct kith_peer *p, kith_us rtt_us);
 /* Returns the least Td of a round of p: 0 for a neighbour. */
@@ -103,6 +146,8 @@ kith_us kith_mesh_detour_us(const struct kith_node *n, const struct kith_peer *p
 kith_us kith_mesh_pause_us(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether only hubs are worth asking to relay a probe of p. */
 bool kith_mesh_needs_hub(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether further rounds of the suspect p need no random relays beside the hubs. */
+bool kith_mesh_hubs_suffice(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether an unanswered round of p, which is no neighbour, counts without a hub's nack. */
 bool kith_mesh_trusts_silence(const struct kith_node *n, const struct kith_peer *p,
 			      bool is_reported);

@@ -11,6 +11,7 @@ enum {
 	KITH_MESH_LAST_GREETING_PERIODS = 5, /* by then the member has this node's record */
 	KITH_MESH_RETRY_PERIODS = 2,
 	KITH_MESH_PAUSE_PERIODS = 4,
+	KITH_MESH_POLL_PERIODS = 12,
 	KITH_MESH_DIAL_PERIODS = 2,
 	KITH_MESH_SLOW_DIAL_PERIODS = 8,
 	KITH_MESH_PATIENT_PERIODS = KITH_MESH_SLOW_DIAL_PERIODS + 2 /* a dial may hang */
@@ -47,11 +48,17 @@ enum kith_series {
 
 struct kith_mesh_link {
 	struct kith_addr source; /* of the member's newest direct datagram; family 0: none counts */
+	struct kith_addr seed;	 /* at which the member has answered; family 0: none */
 	kith_us source_at;
-	kith_us greet_at;	/* the next step of the greetings; KITH_NEVER: they are over */
-	kith_us greeted_at;	/* the last answer to one */
-	kith_us unanswered_at;	/* the end of the last series since then, or KITH_NEVER */
+	kith_us pinged_at;     /* its last ping to this hub, or KITH_NEVER */
+	kith_us ping_due_at;   /* its next one is late from then on; KITH_NEVER: none is expected */
+	kith_us greet_at;      /* the next step of the greetings; KITH_NEVER: they are over */
+	kith_us greeted_at;    /* the last answer to one */
+	kith_us unanswered_at; /* the end of the last series since then, or KITH_NEVER */
 	int32_t relayed_rtt_us; /* the last round trip through a hub */
+	uint32_t reported_turn; /* of the first poll in a row in which a peer listed it as failed */
+	uint8_t votes;		/* a bit for each voter that lists it as failed */
+	bool is_reported;	/* in the last poll, without agreement */
 	uint8_t state;		/* enum kith_link_state; only kith_mesh_apply() changes it */
 	uint8_t series;		/* enum kith_series */
 	uint8_t tries;		/* the quick greetings of this series so far */
@@ -62,15 +69,20 @@ struct kith_mesh_link {
 struct kith_mesh_state {
 	bool is_partial;
 	bool is_hub;		      /* the local node is one */
+	bool is_branch;		      /* it pings a hub in each period */
 	bool lacks_hub;		      /* see kith_node_lacks_hub() */
 	struct kith_mesh_link *links; /* owned; by slot; NULL in a full mesh */
 	uint32_t link_room;
-	uint32_t hubs;	   /* other hubs that can relay */
-	uint32_t hub_rank; /* those of them before the local node on the ring */
+	uint32_t hubs;	      /* other hubs that can relay */
+	uint32_t proven_hubs; /* those of them that have answered at their seed address */
+	uint32_t hub_rank;    /* the number of hubs before the local node on the ring */
 	uint32_t neighbours_up;
 	uint32_t turn; /* counts the periods */
-	uint32_t retry_cursors[2];
-	kith_us patient_until, had_hub_at, heard_until, next_batch_at;
+	uint32_t retry_cursors[2], hub_cursor, neighbour_cursor;
+	struct kith_mid voters[KITH_POLLED_HUBS]; /* of the last poll */
+	uint32_t voter_count;
+	uint8_t differing_acks; /* of hubs, in a row, with another view digest */
+	kith_us patient_until, listens_until, had_hub_at, heard_until, next_batch_at;
 	struct kith_timer timer; /* of the greetings */
 };
 
@@ -88,6 +100,10 @@ void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_l
 bool kith_mesh_is_pending(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether p is a neighbour whose record lacks its source address. */
 bool kith_mesh_is_translated(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether p has sent nothing for so long that a NAT may soon forget its flow. */
+bool kith_mesh_is_quiet(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether the local node probes p to keep its flow open. */
+bool kith_mesh_keeps_flow(const struct kith_node *n, const struct kith_peer *p);
 void kith_mesh_expire_source(struct kith_node *n, struct kith_peer *p);
 
 /* --- greetings.c --- */
@@ -100,9 +116,18 @@ void kith_mesh_retry_greeting(struct kith_node *n);
 
 /* Returns whether p is another hub, up and a neighbour. */
 bool kith_mesh_can_relay(const struct kith_node *n, const struct kith_peer *p);
+/* Picks up to `count` random members that pass the test, and returns their number. */
+uint32_t kith_mesh_pick_among(struct kith_node *n, struct kith_peer **out, uint32_t count,
+			      const struct kith_peer *except,
+			      bool (*test)(const struct kith_node *n, const struct kith_peer *p));
+
+/* --- watch.c --- */
+
+void kith_mesh_judge_branch(struct kith_node *n);
 
 /* --- witness.c --- */
 
+kith_us kith_mesh_patience_us(const struct kith_node *n);
 void kith_mesh_be_patient(struct kith_node *n);
 
 #endif

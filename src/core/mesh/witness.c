@@ -4,35 +4,6 @@
 
 #include "core/members/evidence.h"
 
-/* A hub also probes the live members that are not its neighbours. Otherwise only the predecessor of
- * such a member would probe it, and that host may have forgotten it. */
-static struct kith_peer *find_unheard(const struct kith_node *n)
-{
-	for (uint32_t i = 0; i < n->peers->count; i++) {
-		struct kith_peer *p = kith_ring_at(n, (n->mesh->turn / 4 + i) % n->peers->count);
-
-		if (kith_peer_is_up(p) && kith_mesh_reach(n, p) == KITH_REACH_RELAYED)
-			return p;
-	}
-	return NULL;
-}
-
-/* Only a direct ack brings news and digests, and only a hub has those of other sites. */
-struct kith_peer *kith_mesh_probe_target(struct kith_node *n)
-{
-	struct kith_peer *p = NULL;
-
-	if (!n->mesh->is_partial)
-		return NULL;
-	if (n->mesh->turn / 2 % 2 == 1)
-		(void)kith_mesh_pick_hubs(n, &p, 1, NULL);
-	else if (n->mesh->is_hub)
-		p = find_unheard(n);
-	if (p == NULL)
-		(void)kith_ring_pick(n, &p, 0, 1, NULL, KITH_ANYWHERE);
-	return p;
-}
-
 void kith_mesh_on_relayed_ack(struct kith_node *n, const struct kith_peer *p, kith_us rtt_us)
 {
 	kith_mesh_link(n, p)->relayed_rtt_us = (int32_t)kith_us_min(rtt_us, KITH_RTT_MAX);
@@ -57,12 +28,23 @@ bool kith_mesh_needs_hub(const struct kith_node *n, const struct kith_peer *p)
 	return !kith_mesh_is_neighbour(n, p) && !n->mesh->is_hub && n->mesh->hubs > 0;
 }
 
+/* Random branches cannot reach a member behind NAT. In an outage, their relays would use up the hub's
+ * budget for probes. */
+bool kith_mesh_hubs_suffice(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_hub && n->mesh->hubs > 0 && kith_mesh_reach(n, p) == KITH_REACH_INBOUND;
+}
+
+kith_us kith_mesh_patience_us(const struct kith_node *n)
+{
+	return KITH_MESH_PATIENT_PERIODS * n->timing.period + KITH_HANDSHAKE_TIME;
+}
+
 /* For a while, the silence of an unreachable member is no evidence. After a hub's restart or
  * outage, the members behind NAT must find it before it can reach them. */
 void kith_mesh_be_patient(struct kith_node *n)
 {
-	n->mesh->patient_until =
-		n->now + KITH_MESH_PATIENT_PERIODS * n->timing.period + KITH_HANDSHAKE_TIME;
+	n->mesh->patient_until = n->now + kith_mesh_patience_us(n);
 }
 
 void kith_mesh_on_return(struct kith_node *n, struct kith_peer *p)

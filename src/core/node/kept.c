@@ -11,6 +11,7 @@
 
 enum { VERSION = 1 };
 enum { FLAG_UNCONFIRMED = 1 << 0, FLAG_READY = 1 << 1, FLAG_UNINFORMED = 1 << 2, FLAG_SILENT = 1 << 3 };
+enum { FLAG_VERDICT = 1 << 4 }; /* of a tombstone; the branches of a hub depend on its verdicts */
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5, FORMER = 6 };
 _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
@@ -111,7 +112,8 @@ static int tomb_entry(struct kith_node *n, struct kith_tomb *t, struct kith_byte
 	struct kith_wr w;
 
 	t->is_kept = true;
-	write_head(n, &w, TOMB, &t->mid, KITH_STATUS_LEFT, 0, KITH_NEVER);
+	write_head(n, &w, TOMB, &t->mid, KITH_STATUS_LEFT,
+		   t->failed_digest != 0 && kith_mesh_is_partial(n) ? FLAG_VERDICT : 0, KITH_NEVER);
 	kith_wr_u32(&w, t->epoch);
 	kith_wr_u32(&w, t->seq);
 	kith_wr_u32(&w, t->until);
@@ -287,6 +289,8 @@ static int restore_tomb(struct kith_node *n, const struct head *h, struct kith_r
 		kith_tomb_count(n, &h->mid, leaf, kith_us_add(n->now, counts_s * KITH_SECOND));
 	else
 		kith_tomb_kept(n, &h->mid);
+	if (counts_s > 0 && (h->flags & FLAG_VERDICT) != 0)
+		kith_tomb_keep_verdict(n, &h->mid, kith_mid_failed_digest(&h->mid));
 	return 0;
 }
 

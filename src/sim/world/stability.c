@@ -51,6 +51,7 @@ void stability_add(struct stability *s, uint32_t host, const struct stability_sa
 	if (s->count - s->lossless_at >= KEPT - 1 && last.is_lossy && window_of(s, 1).is_lossy &&
 	    window_of(s, 2).is_lossy)
 		ceiling = STABILITY_LOSSY_BYTES_PER_S;
+	ceiling += (uint64_t)sample->served * STABILITY_SERVED_BYTES_PER_S;
 	if (last.is_slow && last.detection_bytes_per_s > ceiling) {
 		snprintf(text, sizeof(text),
 			 "it sends %" PRIu64 " B/s for failure detection, and much is late or lost",

@@ -17,7 +17,7 @@ enum {
 	STABILITY_LOSSY_BYTES_PER_S = 8000, /* in the third window in which a third are dropped */
 	STABILITY_LEAST_DATAGRAMS = 10,	    /* in such a window, or the host cannot see the loss */
 	STABILITY_REST_BYTES_PER_S = 2000,
-	STABILITY_SERVED_BYTES_PER_S = 200, /* on top at rest, for each branch of a hub */
+	STABILITY_SERVED_BYTES_PER_S = 200, /* on top of each, for each branch of a hub */
 	STABILITY_CHANGES = 8
 };
 #define STABILITY_CALM_US (600 * KITH_SECOND) /* in which STABILITY_CHANGES are allowed */

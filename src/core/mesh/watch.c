@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * The hubs watch the branches, so that no other member has to probe through a hub.
+ *
+ *	branch: pings the hubs in turn -> hub: probes it when a ping is late -> votes.c
+ */
+#include "core/mesh/state.h"
+
+#include "core/members/evidence.h"
+#include "core/trust/self.h"
+
+/* A prime, so that the turns fall on all distances of the ring. */
+enum { RELAYED_PERIODS = 31 };
+enum { DIFFERING_ACKS = 8, DIFFERING_RELAYED_PERIODS = 4 };
+
+/* --- the probes of each period --------------------------------------------------------------- */
+
+/* A hub also probes the live members that are not its neighbours. Otherwise only the predecessor of
+ * such a member would probe it, and that host may have forgotten it. */
+static struct kith_peer *find_unheard(const struct kith_node *n)
+{
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		struct kith_peer *p = kith_ring_at(n, (n->mesh->turn / 4 + i) % n->peers->count);
+
+		if (kith_peer_is_up(p) && kith_mesh_reach(n, p) == KITH_REACH_RELAYED)
+			return p;
+	}
+	return NULL;
+}
+
+/* A further ping to a hub would disturb the rhythm that the hub expects. */
+static bool has_own_turn(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_branch && kith_mesh_can_relay(n, p);
+}
+
+/* Returns the neighbours in turn. */
+static struct kith_peer *next_neighbour(struct kith_node *n)
+{
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		struct kith_peer *p =
+			kith_ring_at(n, n->mesh->neighbour_cursor++ % n->peers->count);
+
+		if (!p->is_self && kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p) &&
+		    !has_own_turn(n, p))
+			return p;
+	}
+	return NULL;
+}
+
+void kith_mesh_on_root(struct kith_node *n, const struct kith_peer *p, bool differs)
+{
+	uint8_t *acks = &n->mesh->differing_acks;
+
+	if (kith_mesh_is_hub(n, p))
+		*acks = differs ? *acks + (*acks < DIFFERING_ACKS) : 0;
+}
+
+/* Two turns in 31 go through a hub, because a hub of an earlier release watches nobody. Two in four
+ * do while the hubs have another view, because they may have forgotten a dead member. */
+static bool is_relayed_turn(const struct kith_mesh_state *m)
+{
+	if (m->differing_acks == DIFFERING_ACKS)
+		return m->turn % DIFFERING_RELAYED_PERIODS < 2;
+	return m->turn % RELAYED_PERIODS < 2;
+}
+
+/* A node probes a neighbour instead of a member that it leaves to the hubs. */
+struct kith_peer *kith_mesh_probe_target(struct kith_node *n, struct kith_peer *p)
+{
+	struct kith_peer *unheard =
+		n->mesh->is_hub && n->mesh->turn % 4 == 1 ? find_unheard(n) : NULL;
+
+	if (unheard != NULL)
+		return unheard;
+	if (p == NULL)
+		return NULL;
+	if (has_own_turn(n, p) || (kith_mesh_leaves_to_hubs(n, p) && !is_relayed_turn(n->mesh)))
+		return next_neighbour(n);
+	return p;
+}
+
+/* --- at a branch ----------------------------------------------------------------------------- */
+
+/* In a full mesh, the predecessor on the ring probes a member in every second period. That is not
+ * enough here if the predecessor has no path, or if one outage can take the member's whole site. */
+static bool needs_watching(const struct kith_node *n)
+{
+	const uint32_t count = n->peers->count, own = kith_ring_seek(n, &n->own->peer->record->mid);
+
+	if (2 * n->mesh->neighbours_up <= kith_peers_up(n))
+		return true;
+	for (uint32_t i = 1; i < count; i++) {
+		const struct kith_peer *before = kith_ring_at(n, (own + count - i) % count);
+
+		if (kith_peer_is_up(before))
+			return !kith_mesh_is_neighbour(n, before) || kith_mesh_is_quiet(n, before);
+	}
+	return false;
+}
+
+void kith_mesh_judge_branch(struct kith_node *n)
+{
+	struct kith_mesh_state *m = n->mesh;
+
+	m->is_branch =
+		!m->is_hub && m->hubs > 0 && (n->now < m->listens_until || needs_watching(n));
+}
+
+bool kith_mesh_self_is_branch(const struct kith_node *n)
+{
+	return n->mesh->is_branch;
+}
+
+/* Two suspicions make any member a branch for a while, because a hub's ack brings the verdict. */
+void kith_mesh_on_suspicion(struct kith_node *n, const struct kith_peer *p)
+{
+	if (kith_mesh_leaves_to_hubs(n, p) && kith_peer_case(p)->held_count >= 2)
+		n->mesh->listens_until = n->now + KITH_MESH_PATIENT_PERIODS * n->timing.period;
+}
+
+/* The hubs get the pings in turn, so one of them misses a dead branch within a period. */
+struct kith_peer *kith_mesh_next_hub(struct kith_node *n)
+{
+	for (uint32_t i = 0; n->mesh->is_branch && i < n->peers->count; i++) {
+		struct kith_peer *p = kith_ring_at(n, n->mesh->hub_cursor++ % n->peers->count);
+
+		if (kith_mesh_can_relay(n, p))
+			return p;
+	}
+	return NULL;
+}
+
+/* --- at a hub -------------------------------------------------------------------------------- */
+
+/* The next ping is expected after the same gap as this one, because the branch may have a longer
+ * period than the hub. It cannot be due before all hubs have had their turn. Another hub needs no
+ * watching, because the branches ping it. */
+void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_mesh_link *l;
+	kith_us gap_us = (n->mesh->hubs + 1) * n->timing.period;
+
+	if (!n->mesh->is_hub || kith_mesh_is_hub(n, p))
+		return;
+	l = kith_mesh_link(n, p);
+	if (l->pinged_at != KITH_NEVER)
+		gap_us = kith_us_max(gap_us, n->now - l->pinged_at);
+	l->pinged_at = n->now;
+	l->ping_due_at = n->now + gap_us + n->timing.probe_timeout;
+}
+
+kith_us kith_mesh_watch_at(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_mesh_link *l = kith_mesh_link(n, p);
+	const struct kith_case *c = kith_peer_case(p);
+
+	if (p->status != KITH_STATUS_ALIVE || !kith_mesh_is_neighbour(n, p) ||
+	    (c != NULL && c->own_rounds > 0))
+		return KITH_NEVER;
+	if (kith_mesh_reach(n, p) == KITH_REACH_INBOUND && kith_mesh_keeps_flow(n, p))
+		return kith_us_min(l->ping_due_at, l->source_at + KITH_MESH_KEEPALIVE_US);
+	return l->ping_due_at;
+}
+
+/* A late ping costs one probe, because its sender may no longer be a branch. */
+void kith_mesh_on_watched(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+	if (l->ping_due_at <= n->now)
+		l->ping_due_at = KITH_NEVER;
+}
+
+/* A hub is a witness for every suspect that it cannot dial, because its observers may be branches. */
+bool kith_mesh_observes(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_hub && !kith_mesh_is_reachable(n, p);
+}

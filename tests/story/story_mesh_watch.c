@@ -1,0 +1,442 @@
+/* SPDX-License-Identifier: ISC */
+/* The purpose of each rule in core/mesh/watch.c and votes.c. */
+#include "story/mesh.h"
+
+enum { HUB, HUBS = 3, ANN = HUBS, BOB, MANY = 20 };
+
+static uint64_t rounds_of(struct cluster *c, uint32_t first, uint32_t end,
+			  enum kith_round_cause cause)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = first; i < end; i++)
+		sum += cluster_node(c, i)->round_queue->started[cause];
+	return sum;
+}
+
+static uint64_t watch_rounds_in(struct cluster *c, kith_us during_us)
+{
+	const uint64_t before = rounds_of(c, HUB, HUBS, KITH_CAUSE_WATCH);
+
+	cluster_run(c, during_us);
+	return rounds_of(c, HUB, HUBS, KITH_CAUSE_WATCH) - before;
+}
+
+/* The hosts from `first` on have this period. */
+static struct cluster *with_period(struct cluster *c, uint32_t first, kith_us period_us)
+{
+	for (uint32_t i = 0; i < first; i++)
+		mesh_start(c, i);
+	c->opts.timing.period = period_us;
+	return mesh_settle(c);
+}
+
+/* --- the hubs watch the branches ------------------------------------------------------------- */
+
+static void hubs_probe_no_branch_that_keeps_its_own_period(void **state)
+{
+	(void)state;
+	for (kith_us period_us = S; period_us <= 4 * S; period_us *= 4) {
+		struct cluster *c = with_period(mesh_new(HUBS, 0, 8), HUBS, period_us);
+
+		cluster_run(c, 30 * S);
+		assert_int_equal(watch_rounds_in(c, 60 * S), 0);
+		cluster_free(&c);
+	}
+}
+
+static void a_slow_branch_gets_little_more_than_keepalives(void **state)
+{
+	struct cluster *c = with_period(mesh_new(HUBS, 0, MANY), HUBS, 30 * S);
+
+	(void)state;
+	cluster_run(c, 90 * S);
+	assert_in_range(watch_rounds_in(c, 90 * S), 1, MANY * HUBS * 90 / 15);
+	cluster_free(&c);
+}
+
+static void a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, MANY, 0);
+
+	(void)state;
+	assert_in_range(watch_rounds_in(c, 30 * S), 0, HUBS * 30);
+	cluster_free(&c);
+}
+
+static void a_hub_misses_a_dead_branch_within_a_period(void **state)
+{
+	struct cluster *c = mesh_new(HUBS, MANY, 0);
+
+	(void)state;
+	for (uint32_t i = HUBS; i < c->count; i++)
+		topology_place(&c->net, i, i, 0);
+	mesh_settle(c);
+	cluster_power_off(c, ANN);
+	assert_int_not_equal(watch_rounds_in(c, 1500 * MS), 0);
+	cluster_free(&c);
+}
+
+static void a_hub_probes_a_suspect_behind_nat_at_once_and_only_through_hubs(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, MANY);
+	uint64_t relays = 0;
+
+	(void)state;
+	for (uint32_t i = BOB; i < BOB + 4; i++) {
+		cluster_power_off(c, i);
+		for (uint32_t hub = HUB; hub < HUBS; hub++)
+			assert_true(kith_mesh_observes(cluster_node(c, hub), mesh_peer(c, hub, i)));
+	}
+	cluster_run(c, 15 * S);
+	for (uint32_t i = BOB + 4; i < c->count; i++)
+		relays += cluster_node(c, i)->stats.relays;
+	assert_in_range(relays, 0, 60);
+	cluster_free(&c);
+}
+
+static void a_hub_probes_a_member_that_it_does_not_hear(void **state)
+{
+	struct cluster *c = mesh_new(HUBS, 0, MANY);
+	uint32_t turns = 0;
+
+	(void)state;
+	cluster_cut(c, HUB, ANN);
+	mesh_settle(c);
+	for (int period = 0; period < 20; period++) {
+		turns += kith_mesh_probe_target(cluster_node(c, HUB), mesh_peer(c, HUB, BOB)) ==
+			 mesh_peer(c, HUB, ANN);
+		cluster_run(c, S);
+	}
+	assert_in_range(turns, 4, 6);
+	cluster_free(&c);
+}
+
+static void a_small_office_is_watched_although_its_hosts_probe_each_other(void **state)
+{
+	struct cluster *c = mesh_new(1, 0, 15);
+
+	(void)state;
+	for (uint32_t i = 1; i <= 7; i++)
+		mesh_place(c, i, 1);
+	mesh_settle(c);
+	for (uint32_t i = 1; i <= 7; i++)
+		assert_true(kith_mesh_self_is_branch(cluster_node(c, i)));
+	cluster_free(&c);
+}
+
+static bool is_branch(struct cluster *c, void *host)
+{
+	return kith_mesh_self_is_branch(cluster_node(c, *(uint32_t *)host));
+}
+
+static uint32_t predecessor_of(struct cluster *c, uint32_t who)
+{
+	uint32_t i = 0;
+
+	while (kith_ring_successor(cluster_node(c, i)) != mesh_peer(c, i, who))
+		i++;
+	return i;
+}
+
+static void a_server_is_watched_once_its_predecessor_has_no_path(void **state)
+{
+	struct cluster *c = mesh_running(1, 7, 0);
+	uint32_t server = predecessor_of(c, HUB);
+
+	(void)state;
+	assert_false(is_branch(c, &server));
+	cluster_cut(c, server, predecessor_of(c, server));
+	cluster_wait(c, 12 * S, is_branch, &server, "the server pings the hub");
+	cluster_free(&c);
+}
+
+static void a_server_is_watched_while_its_predecessor_does_not_probe_it(void **state)
+{
+	struct cluster *c = with_period(mesh_new(1, MANY, 0), 2, 60 * S);
+
+	(void)state;
+	assert_int_not_equal(predecessor_of(c, 1), HUB);
+	cluster_wait(c, 20 * S, is_branch, &(uint32_t){1}, "the server pings the hub");
+	cluster_free(&c);
+}
+
+/* A hub of an earlier release watches nobody. */
+static void two_probes_in_31_go_through_a_hub(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, MANY);
+	const uint64_t before = CLUSTER_TOTAL(c, rounds_relayed);
+
+	(void)state;
+	cluster_run(c, 31 * S);
+	assert_in_range(CLUSTER_TOTAL(c, rounds_relayed) - before, MANY, 2 * MANY);
+	cluster_free(&c);
+}
+
+static void a_restarted_hub_still_reports_a_member_that_it_was_told_to_forget(void **state)
+{
+	struct cluster *c = mesh_running(1, 0, 8);
+
+	(void)state;
+	cluster_pause(c, 1);
+	cluster_cut_off(c, 1);
+	cluster_power_off(c, 2);
+	cluster_wait_status(c, HUB, 2, KITH_STATUS_FAILED, 20 * S);
+	assert_int_equal(cluster_forget(c, HUB, 2), 0);
+	cluster_keep(c, HUB);
+	mesh_start(c, HUB);
+	cluster_reconnect(c, 1);
+	cluster_resume(c, 1);
+	cluster_wait_status(c, 1, 2, KITH_STATUS_FAILED, 25 * S);
+	cluster_free(&c);
+}
+
+static void a_laptop_probes_the_members_that_its_hub_has_long_forgotten(void **state)
+{
+	struct cluster *c = mesh_new(1, 0, 8);
+	uint64_t before;
+
+	(void)state;
+	c->opts.reap_after = 60 * S;
+	mesh_settle(c);
+	cluster_pause(c, 1);
+	cluster_cut_off(c, 1);
+	cluster_power_off(c, 2);
+	cluster_wait_status(c, HUB, 2, CLUSTER_UNKNOWN, 120 * S);
+	cluster_reconnect(c, 1);
+	cluster_resume(c, 1);
+	cluster_run(c, 15 * S);
+	before = cluster_node(c, 1)->stats.rounds_relayed;
+	cluster_run(c, 30 * S);
+	assert_in_range(cluster_node(c, 1)->stats.rounds_relayed - before, 8, 30);
+	assert_int_equal(cluster_status(c, 1, 2), KITH_STATUS_FAILED);
+	cluster_free(&c);
+}
+
+static void servers_keep_a_flow_open_only_without_a_hub(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, 1);
+
+	(void)state;
+	assert_int_equal(kith_mesh_watch_at(cluster_node(c, 1), mesh_peer(c, 1, 2)), KITH_NEVER);
+	cluster_crash(c, HUB);
+	cluster_run(c, 10 * S);
+	assert_int_not_equal(kith_mesh_watch_at(cluster_node(c, 1), mesh_peer(c, 1, 2)),
+			     KITH_NEVER);
+	cluster_free(&c);
+}
+
+static void a_laptop_is_not_greeted_again_after_its_flow_has_lapsed(void **state)
+{
+	struct cluster *c = mesh_running(1, 2 * MANY, 1);
+	const uint32_t laptop = c->count - 1;
+	uint32_t server = 1;
+
+	(void)state;
+	while (mesh_reach(c, server, laptop) != KITH_REACH_RELAYED)
+		assert_true(++server < laptop);
+	mesh_probe(c, laptop, server);
+	assert_in_range(mesh_sent(c, server, cluster_addr(c, laptop), 2 * S), 0, 2);
+	cluster_free(&c);
+}
+
+static void the_limits_of_a_hub_grow_with_its_neighbours(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, 2);
+
+	(void)state;
+	assert_int_equal(kith_mesh_served(cluster_node(c, HUB)), c->count);
+	assert_int_equal(kith_mesh_served(cluster_node(c, ANN)), 0);
+	cluster_free(&c);
+}
+
+static void a_restart_of_all_hubs_changes_no_session_of_a_branch(void **state)
+{
+	struct cluster *c = mesh_new(HUBS, 0, MANY);
+
+	(void)state;
+	c->net.weather.delay_us = 30 * MS;
+	mesh_settle(c);
+	for (uint32_t hub = HUB; hub < HUBS; hub++) {
+		cluster_keep(c, hub);
+		cluster_crash(c, hub);
+	}
+	cluster_run(c, 2 * S);
+	for (uint32_t hub = HUB; hub < HUBS; hub++)
+		mesh_start(c, hub);
+	cluster_run(c, 20 * S);
+	for (uint32_t i = HUBS; i < c->count; i++)
+		assert_int_equal(cluster_node(c, i)->stats.sessions, 1);
+	cluster_free(&c);
+}
+
+/* --- the verdicts of the hubs ---------------------------------------------------------------- */
+
+static uint32_t voters(struct cluster *c, uint32_t at)
+{
+	struct kith_peer *hubs[KITH_POLLED_HUBS];
+
+	return kith_mesh_begin_poll(cluster_node(c, at), hubs);
+}
+
+static void a_branch_learns_of_a_death_without_a_probe(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, MANY);
+	uint32_t probed = 0;
+
+	(void)state;
+	cluster_power_off(c, BOB);
+	cluster_wait_status_everywhere(c, BOB, KITH_STATUS_FAILED, 12 * S);
+	for (uint32_t i = BOB + 1; i < c->count; i++)
+		probed += cluster_node(c, i)->stats.rounds_failed > 0;
+	assert_in_range(probed, 0, KITH_OBSERVERS + 2);
+	assert_in_range(rounds_of(c, BOB + 1, c->count, KITH_CAUSE_SUCCESSOR), 0, 4);
+	cluster_free(&c);
+}
+
+static void a_member_that_only_advertises_a_seed_has_no_vote(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, 2);
+	const struct kith_addr addrs[] = {cluster_addr(c, 1), cluster_addr(c, HUB)};
+	const struct kith_node *laptop = cluster_node(c, 2);
+
+	(void)state;
+	assert_int_equal(kith_node_advertise(cluster_node(c, 1), cluster_clock(c, 1), addrs, 2), 0);
+	process_tick(&c->nodes[1]);
+	cluster_run(c, 20 * S);
+	assert_true(kith_mesh_is_hub(laptop, mesh_peer(c, 2, 1)));
+	assert_int_equal(voters(c, 2), 1);
+	assert_true(kith_mesh_is_polled(laptop, mesh_peer(c, 2, HUB)));
+	cluster_power_off(c, HUB);
+	cluster_wait_status(c, 2, HUB, KITH_STATUS_FAILED, 20 * S);
+	cluster_run(c, 2 * S);
+	assert_int_equal(voters(c, 2), 0);
+	assert_false(kith_mesh_leaves_to_hubs(laptop, mesh_peer(c, 2, 3)));
+	cluster_free(&c);
+}
+
+static void a_hub_that_sends_from_another_port_is_proven_by_a_stream(void **state)
+{
+	struct cluster *c = mesh_new(1, 1, 0);
+
+	(void)state;
+	mesh_place(c, HUB, HUB);
+	c->net.hosts[HUB].is_forwarded = true;
+	mesh_settle(c);
+	assert_int_equal(voters(c, 1), 1);
+	cluster_free(&c);
+}
+
+static void a_hub_that_has_just_returned_has_no_vote_and_leaves_none_to_decide_alone(void **state)
+{
+	(void)state;
+	for (uint32_t hubs = 2; hubs <= HUBS; hubs++) {
+		struct cluster *c = mesh_running(hubs, 0, 2);
+
+		cluster_cut_off(c, HUB);
+		cluster_wait_status(c, hubs, HUB, KITH_STATUS_FAILED, 20 * S);
+		cluster_reconnect(c, HUB);
+		cluster_wait_status(c, hubs, HUB, KITH_STATUS_ALIVE, 20 * S);
+		cluster_run(c, 5 * S);
+		assert_int_equal(voters(c, hubs), hubs == 2 ? 0 : 2);
+		cluster_run(c, 12 * S);
+		assert_int_equal(voters(c, hubs), hubs);
+		cluster_free(&c);
+	}
+}
+
+static enum kith_poll vote(struct cluster *c, uint32_t hub)
+{
+	return kith_mesh_vote(cluster_node(c, ANN), mesh_peer(c, ANN, hub), mesh_peer(c, ANN, BOB));
+}
+
+static void only_all_hubs_together_decide_and_a_long_dispute_ends_in_a_probe(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, 2);
+
+	(void)state;
+	for (int period = 0; period < 14; period++) {
+		assert_int_equal(voters(c, ANN), HUBS);
+		assert_int_not_equal(vote(c, 0), KITH_POLL_AGREED);
+		assert_int_equal(vote(c, 1), period < 12 ? KITH_POLL_OPEN : KITH_POLL_STUCK);
+		cluster_run(c, S);
+	}
+	assert_int_equal(vote(c, 2), KITH_POLL_AGREED);
+	cluster_free(&c);
+}
+
+static void no_vote_counts_against_a_member_that_has_just_restarted(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, 2);
+
+	(void)state;
+	mesh_start(c, BOB);
+	mesh_wait_reach(c, ANN, BOB, KITH_REACH_PENDING, S);
+	assert_int_equal(voters(c, ANN), HUBS);
+	for (uint32_t hub = HUB; hub < HUBS; hub++)
+		assert_int_equal(vote(c, hub), KITH_POLL_OPEN);
+	cluster_free(&c);
+}
+
+/* The slow branch has not noticed the outage of its only hub, and is the first to ping it. */
+static void a_hub_keeps_the_verdicts_of_its_own_outage_to_itself(void **state)
+{
+	struct cluster *c = mesh_new(1, 4, 0);
+	const uint32_t slow = c->count - 1;
+
+	(void)state;
+	for (uint32_t i = 1; i < c->count; i++)
+		topology_place(&c->net, i, i, 0);
+	with_period(c, slow, 30 * S);
+	cluster_run(c, 310 * S);
+	cluster_pause(c, slow);
+	cluster_cut_off(c, HUB);
+	for (uint32_t i = 1; i < c->count; i++) {
+		cluster_wait_status(c, HUB, i, KITH_STATUS_FAILED, 90 * S);
+		cluster_forbid(c, slow, i, KITH_STATUS_FAILED);
+		if (i != slow)
+			cluster_cut(c, HUB, i);
+	}
+	cluster_reconnect(c, HUB);
+	assert_false(kith_mesh_shares_verdicts(cluster_node(c, HUB), mesh_peer(c, HUB, slow)));
+	cluster_resume(c, slow);
+	for (int i = 0; i < 10; i++) {
+		mesh_probe(c, slow, HUB);
+		cluster_run(c, S);
+	}
+	assert_int_equal(cluster_status(c, HUB, slow), KITH_STATUS_ALIVE);
+	assert_false(kith_mesh_shares_verdicts(cluster_node(c, HUB), mesh_peer(c, HUB, slow)));
+	cluster_free(&c);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(hubs_probe_no_branch_that_keeps_its_own_period),
+		cmocka_unit_test(a_slow_branch_gets_little_more_than_keepalives),
+		cmocka_unit_test(a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good),
+		cmocka_unit_test(a_hub_misses_a_dead_branch_within_a_period),
+		cmocka_unit_test(a_hub_probes_a_suspect_behind_nat_at_once_and_only_through_hubs),
+		cmocka_unit_test(a_hub_probes_a_member_that_it_does_not_hear),
+		cmocka_unit_test(a_small_office_is_watched_although_its_hosts_probe_each_other),
+		cmocka_unit_test(a_server_is_watched_once_its_predecessor_has_no_path),
+		cmocka_unit_test(a_server_is_watched_while_its_predecessor_does_not_probe_it),
+		cmocka_unit_test(two_probes_in_31_go_through_a_hub),
+		cmocka_unit_test(a_restarted_hub_still_reports_a_member_that_it_was_told_to_forget),
+		cmocka_unit_test(a_laptop_probes_the_members_that_its_hub_has_long_forgotten),
+		cmocka_unit_test(servers_keep_a_flow_open_only_without_a_hub),
+		cmocka_unit_test(a_laptop_is_not_greeted_again_after_its_flow_has_lapsed),
+		cmocka_unit_test(the_limits_of_a_hub_grow_with_its_neighbours),
+		cmocka_unit_test(a_restart_of_all_hubs_changes_no_session_of_a_branch),
+		cmocka_unit_test(a_branch_learns_of_a_death_without_a_probe),
+		cmocka_unit_test(a_member_that_only_advertises_a_seed_has_no_vote),
+		cmocka_unit_test(a_hub_that_sends_from_another_port_is_proven_by_a_stream),
+		cmocka_unit_test(
+			a_hub_that_has_just_returned_has_no_vote_and_leaves_none_to_decide_alone),
+		cmocka_unit_test(only_all_hubs_together_decide_and_a_long_dispute_ends_in_a_probe),
+		cmocka_unit_test(no_vote_counts_against_a_member_that_has_just_restarted),
+		cmocka_unit_test(a_hub_keeps_the_verdicts_of_its_own_outage_to_itself),
+	};
+
+	return story_run(tests);
+}
