@@ -244,6 +244,25 @@ static void a_cold_start_waits_for_members_that_are_late(void **state)
 	cluster_free(&c);
 }
 
+/* Host 1 reaches only the seed, which becomes ready after their first sync. */
+static void a_cold_start_waits_only_briefly_behind_a_firewall(void **state)
+{
+	struct cluster *c = running(6);
+
+	(void)state;
+	stop_all(c);
+	cluster_run(c, 12 * HOUR_S * S);
+	start(c, 0);
+	start(c, 1);
+	cluster_run(c, 300 * MS);
+	for (uint32_t i = 2; i < c->count; i++) {
+		cluster_cut(c, 1, i);
+		start(c, i);
+	}
+	becomes_ready(c, 1, 0, 15 * S);
+	cluster_free(&c);
+}
+
 /* No honest member greets without finishing a sync, so the test sets what a greeting would. */
 static void a_ready_member_rules_out_a_cold_start_for_five_minutes(void **state)
 {
@@ -468,6 +487,7 @@ int main(void)
 		cmocka_unit_test(a_seed_that_has_left_delays_no_cold_start),
 		cmocka_unit_test(a_remembered_member_is_asked_before_a_cold_start),
 		cmocka_unit_test(a_cold_start_waits_for_members_that_are_late),
+		cmocka_unit_test(a_cold_start_waits_only_briefly_behind_a_firewall),
 		cmocka_unit_test(a_ready_member_rules_out_a_cold_start_for_five_minutes),
 		cmocka_unit_test(a_likely_first_host_is_a_newcomer_if_a_seed_refuses_it),
 		cmocka_unit_test(a_program_may_keep_the_verdict_to_itself),
