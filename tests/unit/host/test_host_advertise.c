@@ -442,9 +442,10 @@ static void the_addresses_stay_while_no_route_leads_to_a_peer(void **state)
 }
 
 /* The host has the cards 1 and 2. All members are behind the second, and no seed is proven. */
-static unsigned card_with_own_seed(enum kith_mesh mesh, struct kith_addr own_seed)
+static unsigned card_with_own_seed(enum kith_mesh mesh, struct kith_addr own_seed,
+				   unsigned default_card)
 {
-	w = (struct world){.mesh = mesh, .cluster_card = 2, .default_card = 1};
+	w = (struct world){.mesh = mesh, .cluster_card = 2, .default_card = default_card};
 	kith_rng_init_u64(&w.rng, 1);
 	configure(0);
 	for (unsigned card = 1; card <= 2; card++)
@@ -464,9 +465,10 @@ static void a_hub_advertises_its_seed_address(void **state)
 	const struct kith_addr loopback = {.family = 4, .ip = {127, 0, 1, 1}};
 
 	(void)state;
-	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, address(4, 1, 1)), 1);
-	assert_int_equal(card_with_own_seed(KITH_MESH_FULL, address(4, 1, 1)), 2);
-	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, loopback), 2);
+	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, address(4, 1, 1), 1), 1);
+	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, address(4, 1, 1), 2), 2);
+	assert_int_equal(card_with_own_seed(KITH_MESH_FULL, address(4, 1, 1), 1), 2);
+	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, loopback, 1), 2);
 }
 
 int main(void)
