@@ -16,7 +16,7 @@
 
 #include <kith/kith.h>
 
-enum { KITH_SPARES_MAX = 16 }; /* open sockets; a member whose peers answer has none */
+enum { KITH_SPARES_MAX = 16 }; /* sockets, which open only for a copy */
 
 struct kith_spare;
 

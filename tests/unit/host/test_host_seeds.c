@@ -68,13 +68,16 @@ static struct kith_addr address(unsigned hub)
 	return kith_addr_make(4, (const uint8_t[]){192, 0, 2, (uint8_t)(hub + 1)}, 5484);
 }
 
+/* No hub advertises the IPv6 address of its name. */
 static void look_up(void *ctx, const char *host, uint16_t port, uint64_t ticket)
 {
 	const unsigned hub = (unsigned)(host[0] - 'a');
-	const struct kith_addr a = address(hub);
+	const struct kith_addr a[] = {
+		address(hub),
+		{.family = 6, .port = 5484, .ip = {0x20, 1, 0xd, 0xb8, (uint8_t)hub}}};
 
 	w.lookups[hub]++;
-	kith_seeder_resolved(w.seeder, ticket, &a, 1, NULL);
+	kith_seeder_resolved(w.seeder, ticket, a, 2, NULL);
 }
 
 static void begin(enum kith_mesh mesh)
