@@ -138,16 +138,16 @@ struct kith_peer *kith_mesh_next_hub(struct kith_node *n)
  * watching, because the branches ping it. */
 void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
 {
+	const kith_us least_us = (n->mesh->hubs + 1) * n->timing.period;
 	struct kith_mesh_link *l;
-	kith_us gap_us = (n->mesh->hubs + 1) * n->timing.period;
 
 	if (!n->mesh->is_hub || kith_mesh_is_hub(n, p))
 		return;
 	l = kith_mesh_link(n, p);
 	if (l->pinged_at != KITH_NEVER)
-		gap_us = kith_us_max(gap_us, n->now - l->pinged_at);
+		l->ping_due_at = n->now + kith_us_max(least_us, n->now - l->pinged_at) +
+				 n->timing.probe_timeout;
 	l->pinged_at = n->now;
-	l->ping_due_at = n->now + gap_us + n->timing.probe_timeout;
 }
 
 kith_us kith_mesh_watch_at(const struct kith_node *n, const struct kith_peer *p)
