@@ -226,17 +226,38 @@ static void servers_keep_a_flow_open_only_without_a_hub(void **state)
 	cluster_free(&c);
 }
 
-static void a_laptop_is_not_greeted_again_after_its_flow_has_lapsed(void **state)
+/* Returns the next server after this one for which the last host is no neighbour. */
+static uint32_t next_lapsed(struct cluster *c, uint32_t server)
+{
+	do
+		assert_true(++server < c->count - 1);
+	while (mesh_reach(c, server, c->count - 1) != KITH_REACH_RELAYED);
+	return server;
+}
+
+static void a_lapsed_flow_causes_no_greetings_no_failed_ping_and_no_isolation(void **state)
 {
 	struct cluster *c = mesh_running(1, 2 * MANY, 1);
 	const uint32_t laptop = c->count - 1;
-	uint32_t server = 1;
+	uint32_t server = next_lapsed(c, HUB), answers = 0;
+	uint64_t token;
 
 	(void)state;
-	while (mesh_reach(c, server, laptop) != KITH_REACH_RELAYED)
-		assert_true(++server < laptop);
 	mesh_probe(c, laptop, server);
 	assert_in_range(mesh_sent(c, server, cluster_addr(c, laptop), 2 * S), 0, 2);
+	server = next_lapsed(c, server);
+	assert_int_equal(cluster_ping(c, server, laptop, &token), 0);
+	cluster_run(c, AT_ONCE);
+	for (size_t i = 0; i < c->nodes[server].diary_count; i++) {
+		const struct kith_event *e = &c->nodes[server].diary[i].event;
+
+		answers += e->kind == KITH_EVENT_PING && e->way == KITH_PING_DIRECT &&
+			   e->ping == KITH_PING_ANSWERED && e->rtt < 3 * ONE_WAY;
+	}
+	assert_int_equal(answers, 1);
+	cluster_crash(c, HUB);
+	cluster_run(c, 5 * S);
+	assert_false(kith_node_lacks_hub(cluster_node(c, next_lapsed(c, HUB))));
 	cluster_free(&c);
 }
 
@@ -345,6 +366,16 @@ static void a_hub_that_has_just_returned_has_no_vote_and_leaves_none_to_decide_a
 	}
 }
 
+static void a_slow_branch_polls_the_hubs_within_two_periods(void **state)
+{
+	struct cluster *c = with_period(mesh_new(HUBS, 0, 2), HUBS, 30 * S);
+
+	(void)state;
+	cluster_run(c, 45 * S);
+	assert_int_equal(voters(c, ANN), HUBS);
+	cluster_free(&c);
+}
+
 static enum kith_poll vote(struct cluster *c, uint32_t hub)
 {
 	return kith_mesh_vote(cluster_node(c, ANN), mesh_peer(c, ANN, hub), mesh_peer(c, ANN, BOB));
@@ -425,7 +456,7 @@ int main(void)
 		cmocka_unit_test(a_restarted_hub_still_reports_a_member_that_it_was_told_to_forget),
 		cmocka_unit_test(a_laptop_probes_the_members_that_its_hub_has_long_forgotten),
 		cmocka_unit_test(servers_keep_a_flow_open_only_without_a_hub),
-		cmocka_unit_test(a_laptop_is_not_greeted_again_after_its_flow_has_lapsed),
+		cmocka_unit_test(a_lapsed_flow_causes_no_greetings_no_failed_ping_and_no_isolation),
 		cmocka_unit_test(the_limits_of_a_hub_grow_with_its_neighbours),
 		cmocka_unit_test(a_restart_of_all_hubs_changes_no_session_of_a_branch),
 		cmocka_unit_test(a_branch_learns_of_a_death_without_a_probe),
@@ -433,6 +464,7 @@ int main(void)
 		cmocka_unit_test(a_hub_that_sends_from_another_port_is_proven_by_a_stream),
 		cmocka_unit_test(
 			a_hub_that_has_just_returned_has_no_vote_and_leaves_none_to_decide_alone),
+		cmocka_unit_test(a_slow_branch_polls_the_hubs_within_two_periods),
 		cmocka_unit_test(only_all_hubs_together_decide_and_a_long_dispute_ends_in_a_probe),
 		cmocka_unit_test(no_vote_counts_against_a_member_that_has_just_restarted),
 		cmocka_unit_test(a_hub_keeps_the_verdicts_of_its_own_outage_to_itself),

@@ -106,7 +106,7 @@ static bool invites_greeting(const struct kith_node *n, const struct kith_peer *
 
 	if (kith_mesh_is_reachable(n, p))
 		return false;
-	if (!kith_mesh_is_neighbour(n, p) && (l->source_at == 0 || l->was_direct))
+	if (!kith_mesh_is_neighbour(n, p) && l->state != KITH_LINK_LAPSED)
 		return true;
 	return l->series == KITH_SERIES_SINGLE && kith_peer_lists(p, from) >= 0 &&
 	       kith_mesh_greets_family(n, p, from->family);

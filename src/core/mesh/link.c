@@ -12,6 +12,8 @@ static enum kith_link_state next_state(enum kith_link_state state, enum kith_lin
 	} transitions[] = {
 		{KITH_LINK_RELAYED, KITH_ON_GREET, KITH_LINK_GREETING},
 		{KITH_LINK_RELAYED, KITH_ON_DATAGRAM, KITH_LINK_INBOUND},
+		{KITH_LINK_LAPSED, KITH_ON_GREET, KITH_LINK_GREETING},
+		{KITH_LINK_LAPSED, KITH_ON_DATAGRAM, KITH_LINK_INBOUND},
 		{KITH_LINK_GREETING, KITH_ON_DATAGRAM, KITH_LINK_HEARD},
 		{KITH_LINK_GREETING, KITH_ON_NO_ANSWER, KITH_LINK_RELAYED},
 		{KITH_LINK_HEARD, KITH_ON_ANSWER, KITH_LINK_DIRECT},
@@ -19,6 +21,7 @@ static enum kith_link_state next_state(enum kith_link_state state, enum kith_lin
 		{KITH_LINK_HEARD, KITH_ON_PATH_LOST, KITH_LINK_GREETING},
 		{KITH_LINK_INBOUND, KITH_ON_GREET, KITH_LINK_HEARD},
 		{KITH_LINK_INBOUND, KITH_ON_ANSWER, KITH_LINK_DIRECT},
+		{KITH_LINK_INBOUND, KITH_ON_QUIET, KITH_LINK_LAPSED},
 		{KITH_LINK_INBOUND, KITH_ON_PATH_LOST, KITH_LINK_RELAYED},
 		{KITH_LINK_DIRECT, KITH_ON_ADDRESS_LOST, KITH_LINK_INBOUND},
 		{KITH_LINK_DIRECT, KITH_ON_PATH_LOST, KITH_LINK_RELAYED},
@@ -43,7 +46,7 @@ void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_l
 		return;
 	l->state = (uint8_t)to;
 	l->was_direct |= to == KITH_LINK_DIRECT;
-	if (event == KITH_ON_PATH_LOST)
+	if (to < KITH_LINK_HEARD)
 		l->source.family = 0;
 	if (p->record != NULL)
 		kith_peer_changed(n, p);
@@ -131,8 +134,11 @@ bool kith_mesh_keeps_flow(const struct kith_node *n, const struct kith_peer *p)
 
 void kith_mesh_expire_source(struct kith_node *n, struct kith_peer *p)
 {
-	if (kith_mesh_is_translated(n, p) && !kith_mesh_is_reachable(n, p) &&
-	    (kith_mesh_keeps_flow(n, p) ? is_source_old(n, p) : kith_mesh_is_quiet(n, p)))
+	if (!kith_mesh_is_translated(n, p) || kith_mesh_is_reachable(n, p))
+		return;
+	if (!kith_mesh_keeps_flow(n, p) && kith_mesh_is_quiet(n, p))
+		kith_mesh_apply(n, p, KITH_ON_QUIET);
+	if (is_source_old(n, p) || !kith_mesh_is_neighbour(n, p))
 		kith_mesh_part(n, p);
 }
 

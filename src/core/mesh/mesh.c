@@ -14,6 +14,7 @@
  * The states of the link to a member; link.c has the transitions
  *	state		neighbour	reachable	the last series of greetings
  *	RELAYED		no		no		was not answered
+ *	LAPSED		no		no		was not answered; only the hubs keep the NAT's flow
  *	GREETING	no		no		is under way
  *	HEARD		yes		no		is under way
  *	INBOUND		yes		no		was not answered, as behind NAT
@@ -99,7 +100,7 @@ static void survey(struct kith_node *n)
 		m->neighbours_up += kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p);
 		m->hubs += kith_mesh_can_relay(n, p);
 		m->proven_hubs += kith_mesh_can_relay(n, p) && kith_mesh_is_proven_hub(n, p);
-		if (kith_peer_is_present(p) && kith_mesh_reach(n, p) == KITH_REACH_RELAYED)
+		if (kith_peer_is_present(p) && kith_mesh_link(n, p)->state == KITH_LINK_RELAYED)
 			needs_hub = true;
 		else if (kith_peer_is_present(p) && kith_mesh_is_hub(n, p))
 			expects_hub = true;

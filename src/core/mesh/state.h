@@ -22,6 +22,7 @@ enum {
 /* The order matters: a neighbour begins at HEARD, and a reachable member at DIRECT. */
 enum kith_link_state {
 	KITH_LINK_RELAYED,
+	KITH_LINK_LAPSED,
 	KITH_LINK_GREETING,
 	KITH_LINK_HEARD,
 	KITH_LINK_INBOUND,
@@ -35,6 +36,7 @@ enum kith_link_event {
 	KITH_ON_ANSWER,	      /* it has answered a greeting */
 	KITH_ON_NO_ANSWER,    /* it has missed a series of greetings */
 	KITH_ON_SELF_MOVED,   /* the local node has lost an address */
+	KITH_ON_QUIET,	      /* nobody keeps its flow open, and it has sent nothing for a while */
 	KITH_ON_ADDRESS_LOST, /* its advertised address no longer leads to it */
 	KITH_ON_PATH_LOST,    /* neither does its source address */
 };

@@ -16,11 +16,12 @@ bool kith_mesh_shares_verdicts(const struct kith_node *n, const struct kith_peer
 	return !n->mesh->is_hub || (n->now >= n->mesh->patient_until && kith_peer_is_up(asker));
 }
 
-/* A hub that has just returned has no vote, because an earlier release shares its verdicts at once. */
+/* A hub that has just returned has no vote, because an earlier release shares its verdicts at once.
+ * The wait follows the hub's patience, so a slow branch caps it at that of the wan profile. */
 static bool may_vote(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_mesh_can_relay(n, p) && kith_mesh_is_proven_hub(n, p) &&
-	       n->now - p->since >= kith_mesh_patience_us(n);
+	       n->now - p->since >= kith_us_min(kith_mesh_patience_us(n), 35 * KITH_SECOND);
 }
 
 /* One hub decides only if there is no other, so that its own fault fails nobody. */
