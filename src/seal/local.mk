@@ -12,6 +12,8 @@ libkith_seal_la_SOURCES = \
 	%D%/datagram.h \
 	%D%/hash.c \
 	%D%/hash.h \
+	%D%/hubs.c \
+	%D%/hubs.h \
 	%D%/identity.c \
 	%D%/identity.h \
 	%D%/keyring.c \

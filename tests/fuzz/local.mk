@@ -177,6 +177,10 @@ fuzz_programs += %D%/fuzz_former_keys
 tests_fuzz_fuzz_former_keys_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_former_keys.in
 
+fuzz_programs += %D%/fuzz_hubs
+tests_fuzz_fuzz_hubs_LDADD = libkith_files.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_hubs.in
+
 fuzz_programs += %D%/fuzz_ini
 tests_fuzz_fuzz_ini_LDADD = libkith_files.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_ini.in

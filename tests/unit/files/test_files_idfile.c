@@ -106,6 +106,10 @@ static void the_largest_file(void **state)
 	for (uint8_t key[KITH_KEY_LEN] = {1}; key[0] < 2 * KITH_FORMER_KEYS_MAX; key[0]++)
 		kith_former_keys_add(&f.former, key);
 	f.seed_count = KITH_SEEDS_MAX;
+	f.keys_issued_s = UINT32_MAX;
+	memset(f.hubs.bytes, 'h', KITH_HUB_LIST_MAX);
+	f.hubs.bytes[0] = KITH_HUB_LIST_VERSION;
+	f.hubs.len = KITH_HUB_LIST_MAX;
 	f.vouching_count = KITH_VOUCHINGS_MAX;
 	for (int i = 0; i < KITH_VOUCHINGS_MAX; i++) {
 		f.vouchings[i].len = KITH_VOUCHING_MAX;
