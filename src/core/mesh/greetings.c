@@ -70,6 +70,8 @@ bool kith_mesh_on_record(struct kith_node *n, struct kith_peer *p,
 	if (!kith_mem_grow(&n->alloc, &links, &m->link_room, p->slot + 1, sizeof(*m->links)))
 		return false;
 	m->links = links;
+	if (p->record != NULL)
+		kith_mesh_keep_answers(n, p, &record->body);
 	if (p->record == NULL) {
 		*kith_mesh_link(n, p) = (struct kith_mesh_link){.pinged_at = KITH_NEVER,
 								.ping_due_at = KITH_NEVER,
@@ -83,7 +85,10 @@ bool kith_mesh_on_record(struct kith_node *n, struct kith_peer *p,
 	} else if (record->epoch == p->record->epoch && !has_new_address(p, &record->body)) {
 		return true;
 	}
-	kith_mesh_link(n, p)->is_hub = n->peer_hooks->is_seed(n, record);
+	/* The next survey looks for the proof. */
+	kith_mesh_link(n, p)->is_hub =
+		n->peer_hooks->is_seed(n, record) &&
+		(kith_mesh_is_hub(n, p) || !m->requires_proof || !kith_mesh_is_neighbour(n, p));
 	kith_mesh_greet_anew(n, p);
 	return true;
 }

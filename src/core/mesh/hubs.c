@@ -15,16 +15,73 @@ bool kith_mesh_is_hub(const struct kith_node *n, const struct kith_peer *p)
 void kith_mesh_on_answer_at(struct kith_node *n, const struct kith_peer *p,
 			    const struct kith_addr *addr)
 {
-	if (n->mesh->is_partial && kith_peer_lists(p, addr) >= 0 &&
-	    n->peer_hooks->is_seed_address(n, addr))
-		kith_mesh_link(n, p)->seed = *addr;
+	const int index = n->mesh->is_partial ? kith_peer_lists(p, addr) : -1;
+
+	if (index >= 0 && n->peer_hooks->is_seed_address(n, addr))
+		kith_mesh_link(n, p)->answered |= (uint8_t)(1u << index);
+}
+
+static bool has_answered_at(const struct kith_node *n, const struct kith_peer *p,
+			    const struct kith_addr *addr)
+{
+	const int index = kith_peer_lists(p, addr);
+
+	return index >= 0 && (kith_mesh_link(n, p)->answered >> index & 1) != 0;
+}
+
+void kith_mesh_keep_answers(struct kith_node *n, const struct kith_peer *p,
+			    const struct kith_member_body *next)
+{
+	uint8_t answered = 0;
+
+	for (uint8_t i = 0; i < next->addr_count; i++)
+		answered |= (uint8_t)(has_answered_at(n, p, &next->addrs[i]) << i);
+	kith_mesh_link(n, p)->answered = answered;
 }
 
 /* Any member can advertise a seed's address, but only the real hub answers there. */
+static bool has_proof(const struct kith_node *n, const struct kith_peer *p)
+{
+	for (uint8_t i = 0; i < p->record->body.addr_count; i++)
+		if ((kith_mesh_link(n, p)->answered >> i & 1) != 0 &&
+		    n->peer_hooks->is_seed_address(n, &p->record->body.addrs[i]))
+			return true;
+	return false;
+}
+
 bool kith_mesh_is_proven_hub(const struct kith_node *n, const struct kith_peer *p)
 {
-	return kith_mesh_is_hub(n, p) && kith_peer_lists(p, &kith_mesh_link(n, p)->seed) >= 0 &&
-	       n->peer_hooks->is_seed_address(n, &kith_mesh_link(n, p)->seed);
+	return kith_mesh_is_hub(n, p) && has_proof(n, p);
+}
+
+void kith_mesh_require_proof(struct kith_node *n)
+{
+	n->mesh->requires_proof = true;
+}
+
+/* A member that is no neighbour relays nothing, and must be greeted like a hub to become one. */
+bool kith_mesh_is_claimant(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->requires_proof && !p->is_self && kith_mesh_is_neighbour(n, p) &&
+	       !has_proof(n, p);
+}
+
+const struct kith_peer *kith_mesh_hub_at(const struct kith_node *n, const struct kith_addr *seed)
+{
+	for (uint32_t i = 0; n->mesh->is_partial && i < n->peers->count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, i);
+
+		if (kith_peer_lists(p, seed) >= 0 && kith_peer_is_up(p) &&
+		    kith_mesh_is_reachable(n, p) &&
+		    (p->is_self || !n->mesh->requires_proof || has_answered_at(n, p, seed)))
+			return p;
+	}
+	return NULL;
+}
+
+bool kith_mesh_lacks_proof_at(const struct kith_node *n, const struct kith_addr *seed)
+{
+	return n->mesh->requires_proof && kith_mesh_hub_at(n, seed) == NULL;
 }
 
 bool kith_mesh_can_relay(const struct kith_node *n, const struct kith_peer *p)

@@ -4,7 +4,8 @@
  *
  * Roles
  * - A hub advertises the address of a seed. It carries what other members cannot send directly.
- *   A proven hub has also answered at that address, and only its verdicts count.
+ *   A proven hub has also answered at that address, and only its verdicts count. With signed
+ *   hubs, a neighbour is no hub at all without that proof.
  * - A branch is a member that the hubs must watch, such as a laptop or a shop: at most half of the
  *   members are its neighbours, or its predecessor on the ring does not probe it.
  * - A neighbour has sent a datagram directly. Only neighbours get gossip and requests.
@@ -91,10 +92,13 @@ static void survey(struct kith_node *n)
 	bool expects_hub = false, needs_hub = false;
 
 	m->hubs = m->proven_hubs = m->neighbours_up = 0;
+	m->has_claimant = false;
 	for (uint32_t i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
+		const bool is_seed = n->peer_hooks->is_seed(n, p->record);
 
-		kith_mesh_link(n, p)->is_hub = n->peer_hooks->is_seed(n, p->record);
+		kith_mesh_link(n, p)->is_hub = is_seed && !kith_mesh_is_claimant(n, p);
+		m->has_claimant |= is_seed && !kith_mesh_is_hub(n, p) && kith_peer_is_up(p);
 		if (p->is_self)
 			m->hub_rank = m->hubs;
 		m->neighbours_up += kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p);
@@ -140,7 +144,7 @@ bool kith_mesh_review(struct kith_node *n)
 	kith_mesh_retry_greeting(n);
 	if (m->hubs > 0 || m->is_hub) {
 		m->had_hub_at = n->now;
-		return false;
+		return m->has_claimant && m->turn % KITH_MESH_SLOW_DIAL_PERIODS == 0;
 	}
 	if (n->now - m->had_hub_at < KITH_FAILURE_RECENT)
 		return m->turn % KITH_MESH_DIAL_PERIODS == 0;

@@ -78,6 +78,12 @@ bool kith_mesh_is_hub(const struct kith_node *n, const struct kith_peer *p);
 void kith_mesh_on_answer_at(struct kith_node *n, const struct kith_peer *p,
 			    const struct kith_addr *addr);
 bool kith_mesh_is_proven_hub(const struct kith_node *n, const struct kith_peer *p);
+/* From now on, a neighbour is a hub only once it is proven. Signed hubs switch that on. */
+void kith_mesh_require_proof(struct kith_node *n);
+/* Returns the running, reachable hub at this seed, which may be the local node, or NULL. */
+const struct kith_peer *kith_mesh_hub_at(const struct kith_node *n, const struct kith_addr *seed);
+/* Returns whether the seed must be dialled even if a running member advertises it. */
+bool kith_mesh_lacks_proof_at(const struct kith_node *n, const struct kith_addr *seed);
 /* Returns the number of members that this node serves as a hub, or 0. */
 uint32_t kith_mesh_served(const struct kith_node *n);
 /* Picks up to `count` random hubs that can relay, and returns their number. */

@@ -50,7 +50,6 @@ enum kith_series {
 
 struct kith_mesh_link {
 	struct kith_addr source; /* of the member's newest direct datagram; family 0: none counts */
-	struct kith_addr seed;	 /* at which the member has answered; family 0: none */
 	kith_us source_at;
 	kith_us pinged_at;     /* its last ping to this hub, or KITH_NEVER */
 	kith_us ping_due_at;   /* its next one is late from then on; KITH_NEVER: none is expected */
@@ -64,6 +63,7 @@ struct kith_mesh_link {
 	uint8_t state;		/* enum kith_link_state; only kith_mesh_apply() changes it */
 	uint8_t series;		/* enum kith_series */
 	uint8_t tries;		/* the quick greetings of this series so far */
+	uint8_t answered; /* a bit for each address of its record that it has proven as a seed */
 	bool was_direct;
 	bool is_hub;
 };
@@ -71,6 +71,8 @@ struct kith_mesh_link {
 struct kith_mesh_state {
 	bool is_partial;
 	bool is_hub;		      /* the local node is one */
+	bool requires_proof;	      /* see kith_mesh_require_proof() */
+	bool has_claimant;	      /* a running member is one; see kith_mesh_is_claimant() */
 	bool is_branch;		      /* it pings a hub in each period */
 	bool lacks_hub;		      /* see kith_node_lacks_hub() */
 	struct kith_mesh_link *links; /* owned; by slot; NULL in a full mesh */
@@ -116,6 +118,11 @@ void kith_mesh_retry_greeting(struct kith_node *n);
 
 /* --- hubs.c --- */
 
+/* Call it before p, which has a record, gets the next one. */
+void kith_mesh_keep_answers(struct kith_node *n, const struct kith_peer *p,
+			    const struct kith_member_body *next);
+/* Returns whether p is no hub even if it advertises a seed, because it has not answered there. */
+bool kith_mesh_is_claimant(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether p is another hub, up and a neighbour. */
 bool kith_mesh_can_relay(const struct kith_node *n, const struct kith_peer *p);
 /* Picks up to `count` random members that pass the test, and returns their number. */

@@ -37,6 +37,7 @@
 #include "core/ingest/expel.h"
 #include "core/local/clocks.h"
 #include "core/local/health.h"
+#include "core/local/hubs.h"
 #include "core/local/join.h"
 #include "core/local/offer.h"
 #include "core/local/own.h"
@@ -101,6 +102,7 @@ struct kith_node_block {
 	struct kith_rotation rotation;
 	struct kith_local_health health;
 	struct kith_local_services offers;
+	struct kith_signed_hubs signed_hubs;
 	struct kith_join_state join;
 	struct kith_partners partners;
 	struct kith_probes probes;
