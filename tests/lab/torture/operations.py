@@ -416,6 +416,13 @@ def rotate_key(c, d, _):
     c.note(f"  {d.name} rotates the cluster key: {done.stdout}")
 
 
+@step(1, "kith.hubs")
+def publish_hubs(c, d, _):
+    """The cluster is a full mesh, which must refuse any list."""
+    reply = calls.send(d, Request("rpc", "kith.hubs", {"list": bytes(120)}, None), .5)
+    require(reply.outcome not in (KEPT, VOLATILE), "3 true: a full mesh takes a list of hubs", reply)
+
+
 @step(2, "kith.renew")
 def renew(c, d, rng):
     """The new certificate is kept once its host's disk is sound; until then kith status must say so."""
