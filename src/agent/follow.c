@@ -82,6 +82,7 @@ static int take_identity_file(struct kith_agent *a, struct kith_idfile *f, struc
 
 	if (error != 0)
 		return error;
+	kith_hubs_offer(&a->runtime.hubs, f);
 	error = take_certificate(a, f, r);
 	if (error != 0)
 		a->follow.sums[KITH_RECEIPT_REFUSED] = kith_receipt_sum(f, KITH_RECEIPT_REFUSED);

@@ -103,6 +103,14 @@ static void on_rotated(void *agent, const char *why)
 		kith_agent_warn(&a->events, "cannot store the new cluster key: %s", why);
 }
 
+static void on_hubs(void *agent, enum kith_hubs_news news, const char *text)
+{
+	struct kith_agent *a = agent;
+
+	if (news == KITH_HUBS_WRITTEN && text != NULL)
+		kith_agent_warn(&a->events, "cannot store the new hubs: %s", text);
+}
+
 /* A ticket's certificate may last only a week, and is then no concern on its first day. */
 static bool ends_soon(const struct kith_member *self, int64_t now_s)
 {
@@ -158,8 +166,8 @@ static bool watch(struct kith_agent *a, struct kith_poll_source *source, int fd,
 bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
 			   const struct kith_advertise_inputs *inputs)
 {
-	static const struct kith_runtime_hooks hooks = {on_saved, on_renewed,	on_rotated,
-							on_clock, on_readiness, NULL};
+	static const struct kith_runtime_hooks hooks = {
+		on_saved, on_renewed, on_rotated, on_clock, on_readiness, NULL, on_hubs};
 	int pair[2], netlink_fd;
 
 	if (!kith_poller_open(&a->poller) ||

@@ -70,6 +70,18 @@ static void on_rotated(void *daemon, const char *why)
 	kith_stored_report(d, KITH_STATE_ROTATION, &d->is_rotation_failing, why);
 }
 
+static void on_hubs(void *daemon, enum kith_hubs_news news, const char *text)
+{
+	struct kith_daemon *d = daemon;
+
+	if (news == KITH_HUBS_NEW_LIST)
+		kith_log(d->host.log, HUBS_CHANGED, kith_f_text("hubs", text));
+	else if (news == KITH_HUBS_ANSWERED)
+		kith_log(d->host.log, HUBS_ANSWERED, kith_f_text("hubs", text));
+	else
+		kith_stored_report(d, KITH_STATE_HUBS, &d->is_hubs_failing, text);
+}
+
 static void on_readiness(void *daemon)
 {
 	struct kith_daemon *d = daemon;
@@ -111,7 +123,8 @@ static void watch(struct kith_daemon *d, ev_io *io, int fd)
 bool kith_keep_start(struct kith_daemon *d)
 {
 	static const struct kith_runtime_hooks hooks = {on_saved,	    on_renewed,	  on_rotated,
-							kith_tick_on_clock, on_readiness, on_forgetting};
+							kith_tick_on_clock, on_readiness, on_forgetting,
+							on_hubs};
 	const char *join_path = kith_conf_text(d->conf, KITH_OPTION_CLUSTER_JOIN_FILE);
 
 	d->runtime = (struct kith_runtime){.node = d->host.node, .state = &d->state, .seeder = d->seeder,

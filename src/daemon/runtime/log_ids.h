@@ -29,6 +29,8 @@
 	X(SEED_JOINED, "seed.joined", INFO, "joined through a seed") \
 	X(SEED_FAILED, "seed.failed", WARN, "cannot join through a seed; kithd will retry") \
 	X(SEED_SKIPPED, "seed.skipped", WARN, "too many seeds; some are skipped") \
+	X(HUBS_CHANGED, "hubs.changed", INFO, "this host has a new signed list of hubs") \
+	X(HUBS_ANSWERED, "hubs.answered", INFO, "a hub of the newest list has answered") \
 	X(RESOLVE_FAILED, "resolve.failed", WARN, "cannot resolve a seed's name; kithd will retry") \
 	X(RESOLVE, "resolve.done", DEBUG, "a seed's name was resolved") \
 	X(MEMBER_JOINED, "member.joined", INFO, "a member joined") \

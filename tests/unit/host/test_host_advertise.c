@@ -36,6 +36,7 @@ static struct world {
 	bool has_servers; /* on every address */
 	bool has_pattern;
 	enum kith_mesh mesh;
+	struct kith_addr named; /* the address of hub.example.net, or zeros */
 	struct kith_listens listens;
 	struct kith_advertise_inputs in;
 } w;
@@ -132,6 +133,16 @@ enum kith_mesh __wrap_kith_node_mesh(const struct kith_node *n)
 {
 	(void)n;
 	return w.mesh;
+}
+
+const struct kith_addr *__wrap_kith_seeder_find(const struct kith_seeder *s, const char *text,
+						size_t *count);
+const struct kith_addr *__wrap_kith_seeder_find(const struct kith_seeder *s, const char *text,
+						size_t *count)
+{
+	(void)s;
+	*count = w.named.family != 0 && strcmp(text, "hub.example.net") == 0;
+	return &w.named;
 }
 
 static bool next_service(const void *services, uint64_t *cursor, struct kith_bytes *addrs)
@@ -471,6 +482,24 @@ static void a_hub_advertises_its_seed_address(void **state)
 	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, loopback, 1), 2);
 }
 
+static void a_hub_advertises_the_present_address_of_its_name(void **state)
+{
+	struct kith_advertised own;
+
+	(void)state;
+	(void)card_with_own_seed(KITH_MESH_PARTIAL, address(4, 1, 1), 1);
+	assert_true(kith_selector_read_advertise(&w.in.configured.all[0], "hub.example.net"));
+	own = choose((struct kith_advertised){0});
+	assert_int_equal(own.addrs[0].ip[0], 10);
+	for (uint8_t host = 1; host <= 2; host++) {
+		w.named = (struct kith_addr){.family = 4, .ip = {192, 0, 2, host}, .port = 7946};
+		own = choose(own);
+		assert_true(own.count == 1 && kith_addr_eq(&own.addrs[0], &w.named));
+	}
+	w.named.ip[0] = 127; /* as in Debian's /etc/hosts */
+	assert_int_equal(choose(own).addrs[0].ip[0], 10);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -480,6 +509,7 @@ int main(void)
 		cmocka_unit_test(the_addresses_are_usable_and_lead_to_the_cluster),
 		cmocka_unit_test(the_addresses_stay_while_no_route_leads_to_a_peer),
 		cmocka_unit_test(a_hub_advertises_its_seed_address),
+		cmocka_unit_test(a_hub_advertises_the_present_address_of_its_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

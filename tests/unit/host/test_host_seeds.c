@@ -113,10 +113,11 @@ static void most_lookups_are_skipped_at_rest(void **state)
 
 static void the_name_of_a_lost_hub_is_never_skipped(void **state)
 {
-	for (unsigned way = 0; way < 4; way++) {
+	for (unsigned way = 0; way < 5; way++) {
 		begin(KITH_MESH_PARTIAL);
 		w.hubs[0].status = way == 0 ? KITH_STATUS_RESTARTING : KITH_STATUS_ALIVE;
 		w.hubs[0].silent = way == 1;
+		w.hubs[0].self = way == 4;
 		w.reach[0] = way == 2 ? KITH_REACH_RELAYED : KITH_REACH_DIRECT;
 		w.hubs[0].addrs[0] = address(way == 3 ? 9 : 0);
 		assert_in_range(lookups_in_an_hour(), EVERY_ROUND, 2 * EVERY_ROUND);
