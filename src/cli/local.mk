@@ -17,14 +17,14 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/file/authority_file.h \
 	%D%/admission/file/file_failure.c \
 	%D%/admission/file/file_failure.h \
+	%D%/admission/file/hubs.c \
+	%D%/admission/file/hubs.h \
 	%D%/admission/file/keys.c \
 	%D%/admission/file/keys.h \
 	%D%/admission/file/limits.c \
 	%D%/admission/file/limits.h \
 	%D%/admission/file/passphrase.c \
 	%D%/admission/file/passphrase.h \
-	%D%/admission/file/seeds.c \
-	%D%/admission/file/seeds.h \
 	%D%/admission/file/vouch.c \
 	%D%/admission/file/vouch.h \
 	%D%/admission/install/install.c \
@@ -37,6 +37,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/log/log_file.h \
 	%D%/admission/log/log_index.c \
 	%D%/admission/log/log_index.h \
+	%D%/admission/hubs.c \
+	%D%/admission/hubs.h \
 	%D%/admission/lost_host.c \
 	%D%/admission/lost_host.h \
 	%D%/admission/pool.c \
@@ -55,6 +57,8 @@ libkith_cli_la_SOURCES = \
 	%D%/admission/rotation.h \
 	%D%/admission/rotation_report.c \
 	%D%/admission/rotation_report.h \
+	%D%/admission/seeds.c \
+	%D%/admission/seeds.h \
 	%D%/admission/signer/calls.c \
 	%D%/admission/signer/calls.h \
 	%D%/admission/signer/chain.c \

@@ -49,6 +49,7 @@ ci_scripts += \
 	%D%/authority_state.py \
 	%D%/credentials.py \
 	%D%/rotation.py \
+	%D%/hubs.py \
 	%D%/judge.py \
 	%D%/modes.sh \
 	%D%/lost_host.sh \

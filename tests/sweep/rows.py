@@ -124,6 +124,31 @@ def rotate_but_keep_identity_file(host):
     Path("a/cluster.join").write_text(before)
 
 
+def sign_hubs(host):
+    """kithd stores the list after its reply, and only logs a failure."""
+    def has_failed():
+        return host.member.has_ended() or host.member.said().count("file.failed file=hubs") > failures
+
+    failures = host.member.said().count("file.failed file=hubs")
+    status, text = host.run("authority seeds {seed} {other-seed}" + SIGN)
+    if status == 0:
+        until(lambda: has_failed() or Path("a/hubs").read_text().count(list_in("prod.authority")) == 2,
+              "the state file")
+    return status or int(has_failed()), text
+
+
+def list_in(name):
+    return re.search(r"partial-mesh = (.*)", Path(name).read_text())[1]
+
+
+def await_hubs(host):
+    until(lambda: Path("a/hubs").exists() and "proven" in Path("a/hubs").read_text(), "the state file")
+
+
+def seeds_in_use(host):
+    return rows_of(host.ask("status"), "seeds", "addr") if host.is_running() else []
+
+
 def lacks_old_key(host):
     assert "old.key" not in accepted_keys(host), "a dropped key is back"
 
@@ -167,6 +192,7 @@ INIT = "init prod --name a --state a --config etc --days 100 --service web --ser
 INIT_ALONE = "init prod --no-member --seed {seed}"
 FOUNDED = [*SEED, INIT, START, STOP]
 AUTHORITY = [*SEED, INIT_ALONE]
+PARTIAL = [*SEED, INIT + " --mesh partial", START, await_hubs, STOP]
 NEW_KEY = [note_old_key, "key new >new.key"]
 ADD_KEY, USE_KEY, DROP_KEY = (f"key {words} --state a"
                               for words in ("add new.key", "add --first new.key", "drop {old-key}"))
@@ -197,6 +223,7 @@ KEYS = {"key list": listing("key list --state a", "keys", "id", "sends")}
 SIGNER = {"authority's keys": listing("key list" + SIGN, "keys", "id", "sends"),
           "authority's seeds": lambda host: host.run("--plain --quiet authority seeds" + SIGN)[1]}
 ROTATED = {"the authority has the sending key": authority_has_sending_key}
+HUBS = {**SIGNER, **LOG, "seeds in use": seeds_in_use}
 MEMBERS = {"members": members}
 
 
@@ -208,6 +235,8 @@ ROWS = [
     # A host's credentials
     Row("init", SEED, INIT, proof=[START, RENEW, "issued", "config check -c etc/kith.conf --state a"]),
     Row("init-no-member", SEED, INIT_ALONE, parts=status_of("admit c"), proof=["admit c", "issued"]),
+    Row("init-partial", SEED, INIT_ALONE + " --mesh partial", parts=status_of("admit c"),
+        proof=["admit c", "issued"]),
     Row("init-identity", AUTHORITY, "init --identity --state a >public", keeps_view=True,
         proof=["admit a --key {public} >a.join", "join a.join --state a --config etc", START]),
     Row("join-file", [*AUTHORITY, "admit a >a.join"], "join a.join --first --state a --config etc"),
@@ -242,6 +271,12 @@ ROWS = [
         "key passphrase prod.authority --new phrase --passphrase phrase",
         parts={**status_of("admit c"), **status_of("admit c --passphrase phrase")}),
     Row("authority-seeds", AUTHORITY, "authority seeds {other-seed}", parts=SIGNER),
+    Row("authority-hubs", PARTIAL, sign_hubs, START, HUBS, ["admit c >out", *USE_OUTPUT], waits=True,
+        covers="hubs"),
+    Row("authority-hubs-pool", [*PARTIAL, START, "authority pool web --name 'c*'", STOP],
+        "authority seeds {other-seed}" + SIGN,
+        parts={**SIGNER, **LOG, "pool": lambda host: host.run("-pq authority seeds -a web.pool")[1]},
+        proof=["ticket -a web.pool >out", *USE_OUTPUT]),
     Row("authority-vouch", FOUNDED, "authority vouch team --name 'c*'" + SIGN, START, LOG,
         ["admit c -a team.authority >out", *USE_OUTPUT], covers="vouch"),
     Row("authority-rescope", [*FOUNDED, START, "authority vouch team --name 'd*'"],

@@ -253,6 +253,8 @@ static size_t compose(const struct kith_authority_file *authority, const struct 
 	kith_date_format(time(NULL) * INT64_C(1000), KITH_DATE_SECOND, now);
 	kith_date_format(w->until * INT64_C(1000), KITH_DATE_SECOND, until);
 	kith_hex_write(w->id.b, sizeof(w->id.b), mid);
+	if (w->has_no_subject)
+		mid[0] = until[0] = '\0';
 	len = snprintf(out, KITH_RECORD_MAX, "%llu\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
 		       (unsigned long long)chain->number + 1, now, w->what, w->name, mid, until,
 		       w->zone, w->services);
@@ -331,4 +333,16 @@ enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_f
 	kith_wipe(&id, sizeof(id));
 	kith_report_clear(&report);
 	return got;
+}
+
+enum kith_exit kith_issued_add_hubs(struct kith_cli *c, const struct kith_authority_file *authority)
+{
+	char seeds[KITH_HUB_TEXT_MAX + 1];
+	const struct kith_issued entry = {.what = "hubs",
+					  .name = kith_hub_list_text(&authority->hubs, seeds),
+					  .zone = "",
+					  .services = "",
+					  .has_no_subject = true};
+
+	return kith_issued_add(c, authority, &entry);
 }

@@ -20,6 +20,7 @@ struct kith_issued {
 		*services; /* one word; "" for none; without tabs and control bytes */
 	struct kith_mid id;
 	uint32_t until; /* unix seconds */
+	bool has_no_subject; /* the id and the date stay empty */
 	const struct kith_certificate *certificate; /* adds its key and rights; or NULL */
 	const struct kith_vouching_line *delegation; /* adds the record, for its whole scope; or NULL */
 };
@@ -30,6 +31,8 @@ bool kith_issued_path(const struct kith_authority_file *authority, char path[KIT
 /* Adds it, durably. Nothing to do for an authority without a path: that of `kith demo`. */
 enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_file *authority,
 			       const struct kith_issued *what);
+/* Adds the file's list of hubs. The entry has no id, so the index of any release skips it. */
+enum kith_exit kith_issued_add_hubs(struct kith_cli *c, const struct kith_authority_file *authority);
 
 enum { KITH_ISSUED_WORDS = 11 };
 /* Calls fn with the words of each line: number, time, what, name, id, until, zone, services, key,

@@ -375,3 +375,19 @@ enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_f
 	anchor_if_accepted(chain, r, &chain->own);
 	return KITH_EXIT_YES;
 }
+
+bool kith_chain_is_first_or_heir(const struct kith_chain *chain, struct kith_mid id)
+{
+	for (size_t depth = 0; depth <= KITH_VOUCHINGS_MAX; depth++) {
+		const struct kith_mid heir = id;
+
+		for (const struct kith_delegation *d = chain->all; d < chain->all + chain->count;
+		     d++) {
+			if (d->is_anchor && kith_same_id(&d->id, &heir))
+				return true;
+			if (kith_same_id(&d->heir, &heir))
+				id = d->id;
+		}
+	}
+	return false;
+}

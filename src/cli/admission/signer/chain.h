@@ -83,6 +83,8 @@ bool kith_chain_path_allows(const struct kith_chain_path *path,
 /* Returns whether `above` is `id` or on one of its valid paths. NULL stands for any anchor. */
 bool kith_chain_is_above(const struct kith_chain *chain, const struct kith_mid *above,
 			 const struct kith_mid *id);
+/* Returns whether `id` is an anchor, or in an anchor's line of heirs. It may be retired. */
+bool kith_chain_is_first_or_heir(const struct kith_chain *chain, struct kith_mid id);
 /* Returns whether a valid path allows the certificate. Checks no signature. */
 bool kith_chain_allows(const struct kith_chain *chain, const struct kith_certificate *cert);
 /* Returns whether the principal issued the certificate, or its renewer, or a pool's own ticket. */

@@ -145,6 +145,19 @@ static void read_seeds(struct poll *p, struct kith_reply *r)
 	}
 }
 
+static void read_hub_fault(struct kith_reply *r, struct kith_standing *s)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "problems"));
+	struct kith_value problem;
+
+	s->hub_fault[0] = '\0';
+	while (kith_value_next(&walk, &problem))
+		if (is(r, problem, "code", "seed_unadvertised"))
+			snprintf(s->hub_fault, sizeof(s->hub_fault), "%s: %s",
+				 kith_reply_text(r, problem, "message", ""),
+				 kith_reply_text(r, problem, "hint", ""));
+}
+
 enum kith_exit kith_standing_read(struct kith_cli *c, enum kith_key_doubt doubt,
 				  int64_t deadline_ms, struct kith_standing *s)
 {
@@ -164,6 +177,7 @@ enum kith_exit kith_standing_read(struct kith_cli *c, enum kith_key_doubt doubt,
 		     kith_reply_uint(r.root, "members.failed", 0) > 0;
 	ask_cluster(&p, doubt);
 	read_seeds(&p, &r);
+	read_hub_fault(&r, s);
 	if (!s->is_ready)
 		note(&p, "this host", kith_reply_text(&r, r.root, "sync.ready_message", ""));
 	kith_reply_fini(&r);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* cli/admission/file/seeds.h: the seeds that an authority file gives to new hosts. */
+/* cli/admission/seeds.h: the seeds that an authority file gives to new hosts. */
 #ifndef KITH_CLI_SEEDS_H
 #define KITH_CLI_SEEDS_H
 

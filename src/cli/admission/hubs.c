@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/admission/hubs.h"
+
+#include "base/text.h"
+#include "cli/admission/file/hubs.h"
+#include "cli/admission/file/passphrase.h"
+#include "cli/admission/file/vouch.h"
+#include "cli/admission/log/issued.h"
+#include "cli/admission/rotation_report.h"
+#include "cli/admission/signer/gate.h"
+#include "seal/hubs.h"
+
+#include <poll.h>
+
+/* kithd itself gets less time, because the new hubs are often admitted only after this command. */
+enum { POLL_MS = 100, OWN_PATIENCE_MS = 3000, PATIENCE_MS = 15000 };
+
+static const char *const lagging_groups[] = {"waiting", "absent", "unable"};
+
+static uint64_t count_of(const struct kith_hub_change *x, const char *group)
+{
+	return kith_reply_uint(kith_reply_get(x->progress.root, group), "count", 0);
+}
+
+static bool is_reported(const struct kith_hub_change *x, const char *key)
+{
+	return kith_reply_bool(x->progress.root, key, false);
+}
+
+/* `list` may be NULL. */
+static enum kith_exit ask(struct kith_hub_change *x, const struct kith_hub_list *list)
+{
+	struct kith_ask q;
+
+	kith_ask_init(&q);
+	if (list != NULL) {
+		kith_write_key(&q.w, "list");
+		kith_write_bytes(&q.w, list->bytes, list->len);
+	}
+	kith_reply_fini(&x->progress);
+	kith_reply_init(&x->progress);
+	return kith_ask(&q, &x->asking, "kith.hubs", &x->progress);
+}
+
+static enum kith_exit pass_failure(struct kith_cli *c, const struct kith_hub_change *x)
+{
+	c->failure = x->asking.failure;
+	return c->failure.exit;
+}
+
+/* --- the signer --- */
+
+static enum kith_exit find_cluster(struct kith_hub_change *x)
+{
+	struct kith_cli *c = &x->asking;
+
+	if (kith_signer_need_kithd(c, &x->view) != KITH_EXIT_YES)
+		return c->failure.exit;
+	if (!kith_signer_reaches_cluster(&x->view))
+		return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused", "use a hub: --via root@HUB",
+				     "kithd does not know the authority of %s", x->view.file->path);
+	if (ask(x, NULL) == KITH_EXIT_YES && is_reported(x, "is_partial"))
+		return KITH_EXIT_YES;
+	memset(&c->failure, 0, sizeof(c->failure));
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
+			     "first follow AN EXISTING CLUSTER in kith-networks(7)",
+			     "kithd runs a full mesh, or a release without signed hubs");
+}
+
+enum kith_exit kith_hub_change_open(struct kith_cli *c, const struct kith_args *a,
+				    struct kith_hub_change *x, const struct kith_authority_file *f)
+{
+	x->asking = *c;
+	x->ssh = (struct kith_ssh){.flag = "--via",
+				   .login = kith_args_get(a, "via"),
+				   .socket = kith_args_get(a, "socket")};
+	x->is_named = x->ssh.login != NULL || x->ssh.socket != NULL;
+	x->view = (struct kith_signer){.file = f, .only = &kith_signer_no_host};
+	if (x->ssh.login != NULL && kith_ssh_open(&x->asking, &x->ssh) != KITH_EXIT_YES)
+		return pass_failure(c, x);
+	if (x->ssh.login == NULL &&
+	    kith_ssh_open_default(&x->asking, a, &x->ssh) != KITH_EXIT_YES) {
+		kith_ssh_close(&x->asking); /* KITH_VIA may name the lost hub */
+		x->asking = *c;
+	}
+	x->asking.timeout_given = c->timeout_given;
+	if (kith_signer_open(&x->asking, &x->view, false) != KITH_EXIT_YES)
+		return pass_failure(c, x);
+	x->has_kithd = find_cluster(x) == KITH_EXIT_YES;
+	return x->has_kithd || !x->is_named ? KITH_EXIT_YES : pass_failure(c, x);
+}
+
+static struct kith_mid signer_of(const struct kith_hub_list *l)
+{
+	struct kith_mid id;
+
+	kith_authority_id(id.b, l->bytes + KITH_HUB_LIST_SIGNER_AT);
+	return id;
+}
+
+static bool is_own(const struct kith_hub_change *x, const struct kith_hub_list *l)
+{
+	const struct kith_mid signer = signer_of(l);
+
+	return l->len > 0 && kith_same_id(&signer, &x->view.chain.own);
+}
+
+static bool is_in_force(const struct kith_hub_change *x, const struct kith_hub_list *l)
+{
+	const struct kith_mid signer = signer_of(l);
+
+	return l->len > 0 && kith_chain_is_first_or_heir(&x->view.chain, signer) &&
+	       !kith_reply_bool(kith_vouch_find(&x->view.known, &signer), "retired", false);
+}
+
+/* A stolen hub must not be able to invent this list. */
+static struct kith_hub_list list_of_cluster(struct kith_hub_change *x)
+{
+	const char *hex = kith_reply_text(&x->progress, x->progress.root, "list", "");
+	const size_t len = strlen(hex) / 2;
+	uint8_t bytes[KITH_HUB_LIST_MAX];
+	struct kith_hub_list l;
+
+	if (len <= sizeof(bytes) && kith_hex_read(hex, bytes, len) == 0 &&
+	    kith_hub_list_read(&l, (struct kith_bytes){bytes, len}) && is_in_force(x, &l) &&
+	    kith_hub_list_verify(&l, &x->view.chain.cid))
+		return l;
+	return (struct kith_hub_list){.len = 0};
+}
+
+/* Only a kithd knows the heirs. Without one, an heir is recognised by the list that it has signed. */
+static bool may_sign(const struct kith_hub_change *x, const struct kith_authority_file *f)
+{
+	return kith_chain_is_first_or_heir(&x->view.chain, x->view.chain.own) ||
+	       is_own(x, &f->hubs);
+}
+
+static enum kith_exit refuse_signer(struct kith_cli *c, const struct kith_authority_file *f)
+{
+	return kith_cli_fail(
+		c, KITH_EXIT_CONFIG, "outside_scope",
+		"use the file of the cluster's first authority, or that of its heir with "
+		"--via root@MEMBER\n"
+		"to copy the cluster's hubs into this file, give --mesh partial --via "
+		"root@MEMBER and no address",
+		"%s may not sign the hubs", f->path);
+}
+
+enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_change *x,
+				       struct kith_authority_file *f, bool has_new_seeds)
+{
+	const struct kith_hub_list current = list_of_cluster(x);
+	const uint64_t filed = is_own(x, &f->hubs) || is_in_force(x, &f->hubs)
+				       ? kith_hub_list_number(&f->hubs)
+				       : 0;
+	const bool is_outdated = kith_hub_list_number(&current) > filed;
+	enum kith_exit got;
+
+	x->is_signer = may_sign(x, f);
+	/* An old copy of the file must not bring its hubs back, unless the operator names them. */
+	if (!has_new_seeds && is_outdated)
+		kith_hubs_copy(f, &current);
+	if (!has_new_seeds && current.len > 0 && (is_outdated || !x->is_signer))
+		return KITH_EXIT_YES;
+	if (!x->is_signer)
+		return refuse_signer(c, f);
+	got = kith_gate_check_retired(c, &x->view, &x->view.chain.own);
+	if (got != KITH_EXIT_YES || (!is_outdated && is_own(x, &f->hubs) && kith_hubs_are_seeds(f)))
+		return got;
+	got = kith_passphrase_open(c, f->path, f);
+	if (got == KITH_EXIT_YES)
+		got = kith_hubs_sign(c, f, is_outdated ? kith_hub_list_number(&current) : filed);
+	return got == KITH_EXIT_YES ? kith_issued_add_hubs(c, f) : got;
+}
+
+/* --- the members --- */
+
+/* The time limit starts again with each member that follows, because a large cluster takes longer. */
+static enum kith_exit await_members(struct kith_hub_change *x)
+{
+	int64_t moved_ms = kith_now_ms();
+	uint64_t most = 0;
+
+	while (count_of(x, "waiting") + count_of(x, "unable") > 0) {
+		const bool may_follow = is_reported(x, "is_proven") && count_of(x, "waiting") > 0;
+		const int64_t patience_ms = x->asking.timeout_given ? x->asking.timeout_ms
+					    : may_follow	    ? PATIENCE_MS
+								    : OWN_PATIENCE_MS;
+
+		if (count_of(x, "following") > most) {
+			most = count_of(x, "following");
+			moved_ms = kith_now_ms();
+		}
+		if (kith_now_ms() - moved_ms >= patience_ms)
+			break;
+		(void)poll(NULL, 0, POLL_MS);
+		if (ask(x, NULL) != KITH_EXIT_YES)
+			return x->asking.failure.exit;
+	}
+	return KITH_EXIT_YES;
+}
+
+static uint64_t count_lagging(const struct kith_hub_change *x)
+{
+	return count_of(x, "waiting") + count_of(x, "absent") + count_of(x, "unable");
+}
+
+static bool may_stop_former(const struct kith_hub_change *x)
+{
+	return x->is_published && count_lagging(x) == 0 && !is_reported(x, "may_be_cut_off");
+}
+
+static void report(struct kith_cli *c, struct kith_hub_change *x)
+{
+	static const char *const labels[] = {"has not reached them yet", "away since the change",
+					     "in a full mesh, or older than 1.7.0"};
+	const uint64_t following = count_of(x, "following");
+	char names[KITH_ROTATION_NAMES_TEXT];
+
+	kith_cli_say(c, "%u of %u members use these hubs", (unsigned)following,
+		     (unsigned)(following + count_lagging(x)));
+	for (size_t i = 0; i < sizeof(labels) / sizeof(*labels); i++)
+		if (count_of(x, lagging_groups[i]) > 0)
+			kith_cli_say(c, "  %s: %s", labels[i],
+				     kith_rotation_names(&x->progress, lagging_groups[i], names));
+	if (!is_reported(x, "is_proven"))
+		kith_cli_say(c, "None of these hubs answers yet. Admit them, or correct the list.");
+	if (is_reported(x, "may_be_cut_off"))
+		kith_cli_say(c, "This kithd may be cut off, so it may not list all members.");
+	kith_cli_say(
+		c, may_stop_former(x)
+			   ? "The former hubs may stop now."
+			   : "Keep a former hub until kith status no longer reports hubs_differ.");
+}
+
+enum kith_exit kith_hub_change_publish(struct kith_cli *c, struct kith_hub_change *x,
+				       const struct kith_hub_list *list)
+{
+	if (!x->has_kithd) {
+		kith_cli_say(
+			c,
+			"No kithd has these hubs yet. The members learn them from the next host\n"
+			"that you admit, or when you repeat this command with --via root@HUB.");
+		return KITH_EXIT_YES;
+	}
+	if (ask(x, list) != KITH_EXIT_YES) {
+		(void)pass_failure(c, x);
+		return kith_cli_append(c, "; %s has the new hubs", x->view.file->path);
+	}
+	x->is_published = true;
+	if (await_members(x) != KITH_EXIT_YES)
+		return pass_failure(c, x);
+	report(c, x);
+	return KITH_EXIT_YES;
+}
+
+void kith_hub_change_write(struct kith_hub_change *x, struct kith_answer *an)
+{
+	kith_write_key_bool(&an->w, "published", x->is_published);
+	kith_write_key_bool(&an->w, "former_hubs_may_stop", may_stop_former(x));
+	kith_write_key_u64(&an->w, "lagging_count", count_lagging(x));
+	kith_write_key_array(&an->w, "lagging");
+	for (size_t i = 0; i < sizeof(lagging_groups) / sizeof(*lagging_groups); i++) {
+		const struct kith_value group = kith_reply_get(x->progress.root, lagging_groups[i]);
+		struct kith_value_walk walk = kith_value_walk(kith_reply_get(group, "names"));
+		struct kith_value name;
+
+		while (kith_value_next(&walk, &name))
+			kith_write_text(&an->w, kith_reply_word(&x->progress, name, "?"));
+	}
+	kith_write_end(&an->w);
+}
+
+void kith_hub_change_close(struct kith_hub_change *x)
+{
+	kith_reply_fini(&x->progress);
+	kith_signer_close(&x->view);
+	kith_ssh_close(&x->asking);
+}

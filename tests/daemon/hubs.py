@@ -1,0 +1,221 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Signed hubs with real daemons. tests/unit/core/local/test_core_hubs.c has the rules of trust."""
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+from shifted import BUILD, Clock, Host, check, run, until
+
+ROOT = ("-a", "prod.authority")
+REFUSED, USAGE, BAD = 6, 2, 78
+PARTIAL = ("-o", "network.mesh=partial")
+os.umask(0o077)
+
+
+def filed(path, key="seed"):
+    return re.findall(rf"(?m)^{key} = (.*)", Path(path).read_text())
+
+
+def listens(*hosts):
+    return [host.listen for host in hosts]
+
+
+def dials(host, *hubs):
+    return {seed["addr"] for seed in host.ask("status")["seeds"]} == set(listens(*hubs))
+
+
+def is_partial(host):
+    return "reach" in host.member(host.name)
+
+
+def cluster(*names, hubs=1, mesh=("--mesh", "partial")):
+    """Admits the hosts, of which the first are the seeds."""
+    clock = Clock("all")
+    hosts = [Host(name, clock) for name in names]
+    seeds = [word for host in hosts[:hubs] for word in ("--seed", host.listen)]
+    hosts[0].kith("init", "prod", "--no-member", *seeds, *mesh)
+    for host in hosts:
+        host.install(host.kith("admit", host.name).stdout, *["--first"] * (host is hosts[0]))
+    return hosts
+
+
+def bring_up(*hosts, options=()):
+    for host in hosts:
+        host.start(options=options)
+    until(lambda: all(one.sees(other) for one in hosts for other in hosts))
+
+
+def sign(asked, *words):
+    return asked.ask("authority", "seeds", *words)
+
+
+def replacement():
+    old, new, laptop, sleeper, app = cluster("old", "new", "laptop", "sleeper", "app")
+    bring_up(old, new, laptop, sleeper)
+    if not app.embed(LISTEN=app.listen):
+        app.start()
+    until(lambda: old.sees(app) and not old.problems())
+    check("the identity file selects the partial mesh", is_partial(laptop))
+
+    typo = Host("typo", Clock("all"))
+    result = sign(old, typo.listen, "--timeout", "1s")
+    check("no former hub may stop after a typo", result["published"] and not result["former_hubs_may_stop"]
+          and "laptop" in result["lagging"], result)
+    until(lambda: "hubs_unproven" in laptop.problems() and
+          filed("laptop/hubs", "newest") == filed("prod.authority", "partial-mesh"))
+    laptop.stop()
+    laptop.start()
+    check("a member keeps its former hub, also after a crash", until(lambda: dials(laptop, typo, old)))
+
+    sleeper.stop(signal.SIGTERM)
+    result = sign(old, new.listen)
+    check("the command names the member that is away",
+          result["lagging"] == ["sleeper"] and not result["former_hubs_may_stop"], result)
+    check("and so does the status of all", "sleeper" in old.kith("status", "--all", code=None).stdout and
+          until(lambda: "sleeper" in new.problems()["hubs_differ"]["message"]))
+    check("the others drop the former hub", until(lambda: dials(laptop, new)))
+    check("and log the change", f"hubs.answered hubs={new.listen}" in laptop.log.read_text())
+    sleeper.start()
+    check("the member follows when it returns", until(lambda: "hubs_differ" not in old.problems()))
+    before = Path("prod.authority").read_text()
+    check("a repeated command signs nothing, and lets the former hubs stop",
+          sign(old, new.listen)["former_hubs_may_stop"] and Path("prod.authority").read_text() == before)
+    check("the identity files get the new seeds, also that of an embedded member",
+          filed("laptop/cluster.join") == filed("app/cluster.join") == [new.listen])
+    check("the signing log has each list", [e["name"] for e in old.ask("issued")["issued"]
+                                            if e["what"] == "hubs"] == listens(old, typo, new))
+
+    laptop.stop(signal.SIGTERM)
+    Path("laptop/hubs").write_text("version = 1\nnewest = AAAA\n")
+    laptop.start()
+    check("a damaged state file is reported and replaced", "damaged" in laptop.log.read_text() and
+          until(lambda: filed("laptop/hubs", "proven") == filed("prod.authority", "partial-mesh")))
+
+
+def lone_hub():
+    first, second, laptop = cluster("first", "second", "laptop", hubs=2)
+    bring_up(first, second, laptop)
+    until(lambda: not laptop.problems())
+    second.kith("leave")
+    until(lambda: "hub_alone" in laptop.problems())
+    note = laptop.problems()["hub_alone"]
+    check("a note names the last hub", note["note"] and "first is the only hub" in note["message"], note)
+
+
+def signers():
+    hub, other = cluster("hub", "other")
+    bring_up(hub, other)
+    hub.kith("authority", "vouch", "heir", "--vouches", "--external", *ROOT)
+    hub.kith("authority", "pool", "app", "--name", "app-*", *ROOT)
+    for source, copy in ("prod.authority", "stale"), ("app.pool", "remote"):
+        shutil.copy(source, copy)
+    before = Path("heir.authority").read_text()
+    hub.kith("authority", "seeds", other.listen, "-a", "heir.authority", code=BAD)
+    check("a delegate signs no hubs", Path("heir.authority").read_text() == before)
+
+    Path("word").write_text("correct horse\n")
+    shutil.copy("prod.authority", "locked")
+    hub.kith("key", "passphrase", "locked", "--new", "word")
+    Path("elsewhere").mkdir()
+    shutil.move("locked", "elsewhere")
+    result = sign(hub, other.listen, "-a", "elsewhere/locked", "--passphrase", "word")
+    check("a file with a passphrase signs, and stays sealed",
+          result["published"] and not filed("elsewhere/locked", "authority-seed"), result)
+
+    clock = Clock("behind")
+    clock.set(-1)
+    late = Host("late", clock)
+    late.env["KITH_SOCKET"] = hub.env["KITH_SOCKET"]
+    check("a clock that is behind still signs the newest list",
+          sign(late, *listens(hub, other), *ROOT)["former_hubs_may_stop"])
+    newest = filed("prod.authority", "partial-mesh")
+    check("the pools and delegates beside the file get the list",
+          filed("app.pool", "partial-mesh") == filed("heir.authority", "partial-mesh") == newest)
+    check("and so do their tickets", newest[0] in hub.kith("ticket", "-a", "app.pool").stdout)
+    for copy in "remote", "stale":
+        sign(hub, "--mesh", "partial", "-a", copy)
+        check(f"the {copy} file copies the cluster's list",
+              filed(copy, "partial-mesh") == newest and filed(copy) == listens(hub, other))
+
+    hub.kith("renew", "hub", "other", "-a", "heir.authority")
+    hub.kith("authority", "retire", "--heir", "heir.authority", *ROOT)
+    hub.kith("authority", "seeds", other.listen, *ROOT, code=REFUSED)
+    check("the heir signs", sign(hub, hub.listen, "-a", "heir.authority")["former_hubs_may_stop"])
+    other.stop()
+    other.start()
+    check("and its list outlasts a crash", until(lambda: dials(other, hub)))
+
+
+def adoption():
+    hub, laptop = cluster("hub", "laptop", mesh=())
+    bring_up(hub, laptop)
+    check("without the flag no file has a list", not Path("hub/hubs").exists() and
+          "partial-mesh" not in Path("prod.authority").read_text() + Path("hub/cluster.join").read_text())
+    done = hub.kith("authority", "seeds", "--mesh", "partial", "-s", hub.env["KITH_SOCKET"], code=REFUSED)
+    check("a full mesh takes no list", not filed("prod.authority", "partial-mesh"), done)
+    hub.stop(signal.SIGTERM)
+    hub.start(options=PARTIAL)
+    until(lambda: hub.sees(laptop))
+    check("a member of a full mesh is named", sign(hub, "--mesh", "partial")["lagging"] == ["laptop"] and
+          "no signed hubs: laptop" in hub.problems()["hubs_differ"]["message"])
+    laptop.stop(signal.SIGTERM)
+    laptop.start(options=PARTIAL)
+    until(lambda: "hubs_differ" not in hub.problems())
+    laptop.stop(signal.SIGTERM)
+    laptop.start()
+    check("a member that has followed needs no setting", is_partial(laptop))
+    laptop.stop(signal.SIGTERM)
+    laptop.start(options=("-o", "network.mesh=full"))
+    check("the setting wins over the file", not is_partial(laptop))
+    check("nobody has failed", "member.failed" not in hub.log.read_text())
+    sign(hub, "--mesh", "full")
+    check("--mesh full ends the list in new files", "partial-mesh" not in hub.kith("admit", "c").stdout)
+
+
+def mistakes():
+    host = Host("a", Clock("all"))
+    init = ("init", "prod", "--no-member", "--seed", "hub.example.net")
+    host.kith(*init, "--mesh", "star", code=USAGE)
+    host.kith(*init, *("--seed", "a" * 60 + ".example.net") * 4, "--mesh", "partial", code=USAGE)
+    check("a refused init leaves no file", not list(Path().glob("prod.*")))
+    host.kith(*init, "--mesh", "partial")
+    text = host.kith("admit", "a").stdout
+    done = host.kith("join", "-", "--state", "a", stdin=text.replace("mesh = A", "mesh = "), code=BAD)
+    check("a damaged list is refused", "partial-mesh" in done.stderr, done)
+    host.install(text)
+    check("a list needs no kithd", sign(host, "hub.example.net", "192.0.2.2")["published"] is False)
+
+    def try_name(name):
+        return subprocess.run([BUILD / "kithd", "-c", "none.conf", "--state", "a", "--check", "-o",
+                               "network.advertise=" + name, "-o", "network.listen=" + host.listen,
+                               "-o", "dns.listen=", "--socket", os.path.abspath("a.sock")],
+                              text=True, capture_output=True, check=False)
+
+    done = try_name("Hub.example.net")
+    check("a host may advertise the name of a seed", done.returncode == 0, done)
+    done = try_name("other.example.net")
+    check("but no other name", done.returncode == BAD and "not the name of a seed" in done.stderr, done)
+
+
+def older_member():
+    """OLD_KITHD names the kithd of 1.6.0."""
+    old, new, laptop = cluster("old", "new", "laptop")
+    old.kithd = os.environ["OLD_KITHD"]
+    bring_up(old, new, laptop, options=PARTIAL)
+    result = sign(laptop, new.listen)
+    check("an older member is named", result["lagging"] == ["old"], result)
+    check("and stays a hub while it runs", dials(laptop, old, new))
+    old.kith("leave")
+    until(lambda: dials(laptop, new))
+    laptop.stop(signal.SIGTERM)
+    laptop.kithd = old.kithd
+    laptop.start(options=PARTIAL)
+    check("a downgraded member keeps the new hubs", until(lambda: dials(laptop, new) and new.sees(laptop)))
+
+
+run(replacement, lone_hub, signers, adoption, mistakes, *[older_member] * ("OLD_KITHD" in os.environ))
