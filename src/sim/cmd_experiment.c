@@ -22,6 +22,7 @@ static const struct sim_experiment *const experiments[] = {
 	&sim_crowd,
 	&sim_flipflop,
 	&sim_heal,
+	&sim_hubs,
 	&sim_insiders,
 	&sim_join,
 	&sim_laptops,

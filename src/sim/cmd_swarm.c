@@ -88,6 +88,8 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	swarm_plan(&plan, seed, (uint32_t)o->hosts, (kith_us)o->seconds * KITH_SECOND, o->has_one_link);
 	if (o->is_partial)
 		plan.hubs = 1 + (plan.hosts > 2 && seed % 2 == 0);
+	else
+		plan.gaps[SWARM_HUBS] = 0;
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
 	plan.has_readiness = !o->lacks_readiness;

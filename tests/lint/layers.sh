@@ -60,8 +60,8 @@ doors_of() {
 	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h nss/message.h ;;
 	# core/node/node.h: an insider has the keys of its node, and a baseline replaces its detector (see below).
 	# wire/envelope.h: an insider withholds the events of others.
-	# seal/announcement.h: it signs the steps of a key rotation, as the command does.
-	sim) echo 'kith/*.h' core/node/share.h core/node/node.h wire/envelope.h seal/announcement.h ;;
+	# seal/announcement.h, hubs.h: it signs the steps of a key rotation, and hubs, as the command does.
+	sim) echo 'kith/*.h' core/node/share.h core/node/node.h wire/envelope.h seal/announcement.h seal/hubs.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.

@@ -251,6 +251,9 @@ check "deaths and changes are known soon, and a branch sends little" holds \
 run laptops --clear --hosts 150 --runs 1 --loss 0% --json
 check "laptops beside 100 servers have no false failure" exits 0
 check "and send little" holds 'rows[0]["branch_B_per_s"] < 250'
+run hubs --clear --hosts 34 --runs 1 --json
+check "a change of both hubs fails nobody, with 5 % loss too" exits 0
+check "the former hubs may soon stop" holds 'all(r["confirmed_s"] < 15 for r in rows)'
 run churn --hosts 16 --session 1m --length 3m --json
 check "churn" exits 0
 check "hosts came and went" holds 'rows[0]["lives"] > 10'

@@ -6,6 +6,7 @@
 #include "sim/world/checker.h"
 #include "sim/world/claims.h"
 #include "sim/world/conditions.h"
+#include "sim/world/hubs.h"
 #include "sim/swarm/marks.h"
 #include "sim/world/offers.h"
 #include "sim/world/report.h"
@@ -216,6 +217,8 @@ static bool agree_on_roots(struct run *run)
 			return differ(run, "%s has not joined", c->nodes[i].name);
 		if (c->key_generation > 0 && !cluster_is_step_confirmed(c, i))
 			return differ(run, "%s lists a member with other cluster keys", c->nodes[i].name);
+		if (c->hubs.len > 0 && !cluster_are_hubs_followed(c, i))
+			return differ(run, "%s lists a member with other hubs", c->nodes[i].name);
 		if (have == CLUSTER_ANY) {
 			first = v;
 			have = i;
@@ -456,6 +459,8 @@ static void open_cluster(struct run *run, const struct swarm_plan *p, const stru
 	set_zones(&run->swarm);
 	if (p->hubs > 0)
 		swarm_mesh_build(&run->swarm, p->seed, p->hubs);
+	if (p->hubs > 0 && p->gaps[SWARM_HUBS] != 0 && p->seed % 4 < 2) /* the others adopt a list */
+		cluster_sign_hubs(c, (1u << p->hubs) - 1);
 	for (int i = 0; i < p->links; i++)
 		c->net.links[SWARM_LINK + i].shape = p->link;
 	for (uint32_t i = 0; i < p->hosts; i++)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/swarm/swarm_fault.h"
 
+#include "sim/swarm/swarm_mesh.h"
 #include "sim/swarm/swarm_rotation.h"
 #include "sim/world/faults.h"
 #include "sim/world/insider.h"
@@ -179,4 +180,5 @@ void swarm_faults_stop(struct swarm *s)
 		if (c->nodes[i].is_revoked)
 			(void)cluster_revoke(c, 0, i);
 	swarm_rotation_stop(s);
+	swarm_hubs_stop(s);
 }

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/swarm/swarm_mesh.h"
 
+#include "base/addr.h"
+#include "sim/world/hubs.h"
 #include "sim/world/topology.h"
+
+#include <inttypes.h>
 
 void swarm_mesh_build(struct swarm *s, uint64_t seed, uint32_t hubs)
 {
@@ -26,4 +30,57 @@ void swarm_mesh_build(struct swarm *s, uint64_t seed, uint32_t hubs)
 				  forget_s > 0 ? ", behind NAT" : "");
 		}
 	}
+}
+
+static uint64_t pick_public_host(const struct cluster *c, struct kith_rng *r)
+{
+	uint32_t i = kith_rng_below(r, c->count);
+
+	while (c->net.hosts[i].site != 0)
+		i = (i + 1) % c->count;
+	return UINT64_C(1) << i;
+}
+
+void swarm_change_hubs(struct swarm *s, struct kith_rng *r)
+{
+	struct cluster *c = s->cluster;
+	const uint32_t entry = kith_rng_below(r, c->count);
+	uint64_t hubs;
+
+	if (s->plan->hubs == 0 || !cluster_is_running(c, entry))
+		return;
+	hubs = pick_public_host(c, r);
+	hubs |= pick_public_host(c, r);
+	swarm_say(s, "n%02u receives the hubs %" PRIx64, entry, hubs);
+	cluster_sign_hubs(c, hubs);
+	(void)cluster_publish_hubs(c, entry);
+}
+
+static bool has_running_hub(const struct cluster *c, uint32_t i)
+{
+	struct kith_seed seed;
+
+	for (uint32_t cursor = 0; kith_node_seeds(c->nodes[i].node, &cursor, &seed);)
+		for (uint32_t k = 0; k < c->count; k++)
+			if (cluster_is_running(c, k) && !c->nodes[k].is_revoked &&
+			    c->net.hosts[k].site == 0 &&
+			    kith_addr_eq(&seed.addr, &c->net.hosts[k].addrs[0]))
+				return true;
+	return false;
+}
+
+/* The hubs were changed without regard for the members that lag. So the operator runs kith join on
+ * the public hosts, and on a branch only if all its hubs are gone, as kith-networks(7) prescribes. */
+void swarm_hubs_stop(struct swarm *s)
+{
+	struct cluster *c = s->cluster;
+
+	if (c->hubs.len == 0)
+		return;
+	cluster_sign_hubs(c, 1);
+	(void)cluster_publish_hubs(c, 0);
+	for (uint32_t i = 1; i < c->count; i++)
+		if (cluster_is_running(c, i) && (c->nodes[i].seed_hosts & 1) == 0 &&
+		    (c->net.hosts[i].site == 0 || !has_running_hub(c, i)))
+			cluster_join(c, i, 0);
 }

@@ -48,7 +48,8 @@ enum { SWARM_OFFICES_MAX = 10, SWARM_OFFICE_HOSTS_MAX = 5 };
 	X(GAP, gap, 3, "a host sends a user event that reaches nobody, then another, and is killed") \
 	X(OUTAGE, outage, 3, "the shared link drops most or all packets for up to 10 s") \
 	X(STARVE, starve, 2, "some hosts share too little processor time for up to 60 s") \
-	X(ROTATE, rotate, 3, "the authority replaces the cluster key, or gives up after one step")
+	X(ROTATE, rotate, 3, "the authority replaces the cluster key, or gives up after one step") \
+	X(HUBS, hubs, 4, "in a partial mesh, the authority signs other hubs, which may be down")
 enum swarm_fault {
 #define X(upper, lower, most, help) SWARM_##upper,
 	SWARM_FAULTS(X)

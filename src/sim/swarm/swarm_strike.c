@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/swarm/swarm_strike.h"
 
+#include "sim/swarm/swarm_mesh.h"
 #include "sim/swarm/swarm_outsider.h"
 #include "sim/swarm/swarm_rotation.h"
 #include "sim/swarm/swarm_scarcity.h"
@@ -558,6 +559,7 @@ static const struct {
 	[SWARM_STRANGER] = {swarm_stranger}, [SWARM_READDRESS] = {readdress}, [SWARM_RESEED] = {reseed},
 	[SWARM_EVENT] = {event}, [SWARM_GAP] = {gap}, [SWARM_OUTAGE] = {swarm_outage},
 	[SWARM_STARVE] = {swarm_starve}, [SWARM_ROTATE] = {swarm_rotate},
+	[SWARM_HUBS] = {swarm_change_hubs},
 };
 
 void swarm_strike(struct swarm *s, enum swarm_fault f, struct kith_rng *r)

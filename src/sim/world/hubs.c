@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: ISC */
+#include "sim/world/hubs.h"
+
+#include "seal/hubs.h"
+#include "sim/world/process.h"
+#include "sim/world/report.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <kith/mesh.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static const kith_us poll_us = 250 * KITH_MS;
+
+struct hubs_file {
+	struct kith_hub_list newest;
+	bool is_proven;
+	uint64_t former;    /* the hubs of the last proven list, or of the identity file */
+	uint64_t lingering; /* a restart loses these */
+	kith_us due;
+};
+
+static uint64_t hosts_of(const struct kith_hub_list *l)
+{
+	char seed[KITH_HUB_TEXT_MAX + 1];
+	uint64_t hosts = 0;
+
+	for (size_t at = 0; kith_hub_list_next(l, &at, seed);)
+		hosts |= UINT64_C(1) << strtoul(seed + 1, NULL, 10);
+	return hosts;
+}
+
+static struct hubs_file *file_of(struct cluster_node *n)
+{
+	if (n->hubs == NULL) {
+		n->hubs = calloc(1, sizeof(*n->hubs));
+		assert(n->hubs != NULL);
+		n->hubs->former = n->seed_hosts;
+	}
+	return n->hubs;
+}
+
+/* --- the operator --- */
+
+void cluster_sign_hubs(struct cluster *c, uint64_t hubs)
+{
+	char seeds[KITH_HUB_TEXT_MAX + 1] = "";
+	struct kith_identity signer;
+	struct kith_cid cid;
+	int len = 0;
+	bool is_signed;
+
+	for (uint32_t k = 0; k < CLUSTER_SEEDS_MAX; k++)
+		if ((hubs >> k & 1) != 0)
+			len += snprintf(seeds + len, sizeof(seeds) - (size_t)len, "%sn%02u.example",
+					len > 0 ? " " : "", k);
+	kith_cid_make(&cid, c->cluster_name);
+	is_signed = kith_identity_init(&signer, c->authority_seed) == 0 &&
+		    kith_hub_list_sign(&c->hubs, &signer, &cid, kith_hub_list_number(&c->hubs) + 1,
+				       seeds);
+	assert(is_signed);
+	for (uint32_t i = 0; i < c->count; i++)
+		if (c->nodes[i].starts == 0 && c->nodes[i].hubs == NULL)
+			*file_of(&c->nodes[i]) =
+				(struct hubs_file){.newest = c->hubs, .former = hubs};
+}
+
+int cluster_publish_hubs(struct cluster *c, uint32_t i)
+{
+	const int error = kith_node_hubs_announce(c->nodes[i].node, cluster_clock(c, i),
+						  kith_hub_list_bytes(&c->hubs));
+
+	process_tick(&c->nodes[i]);
+	return error;
+}
+
+bool cluster_are_hubs_followed(const struct cluster *c, uint32_t i)
+{
+	const struct cluster_node *n = &c->nodes[i];
+	struct kith_member m;
+
+	if (n->hubs == NULL || !kith_hub_list_eq(&n->hubs->newest, &c->hubs))
+		return false;
+	for (uint32_t cursor = 0; kith_node_members(n->node, &cursor, &m);)
+		if (m.status == KITH_STATUS_ALIVE &&
+		    kith_node_hubs_of(n->node, &m.mid) != KITH_HUBS_FOLLOWED)
+			return false;
+	return true;
+}
+
+/* --- the host --- */
+
+static uint64_t answering(const struct cluster_node *n, uint64_t hubs)
+{
+	for (uint32_t k = 0; k < CLUSTER_SEEDS_MAX; k++) {
+		struct kith_addr a;
+
+		if ((hubs >> k & 1) == 0)
+			continue;
+		a = cluster_addr(n->cluster, k);
+		if (!kith_node_hub_at(n->node, &a, NULL))
+			hubs &= ~(UINT64_C(1) << k);
+	}
+	return hubs;
+}
+
+static bool has_lagging_member(const struct cluster_node *n)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(n->node, &cursor, &m);)
+		if ((m.status == KITH_STATUS_ALIVE || m.status == KITH_STATUS_SUSPECT) && !m.self &&
+		    kith_node_hubs_of(n->node, &m.mid) != KITH_HUBS_FOLLOWED)
+			return true;
+	return false;
+}
+
+static uint64_t seeds_of(const struct hubs_file *f)
+{
+	return hosts_of(&f->newest) | f->former | f->lingering;
+}
+
+void hubs_restore(struct cluster_node *n)
+{
+	const kith_us now = cluster_clock(n->cluster, n->index);
+	struct hubs_file *f = n->hubs;
+
+	if (f == NULL)
+		return;
+	f->lingering = 0;
+	n->seed_hosts = seeds_of(f);
+	if (kith_node_hubs_restore(n->node, now, kith_hub_list_bytes(&f->newest)) == 0 &&
+	    f->is_proven)
+		kith_node_hubs_confirm(n->node, now);
+}
+
+void hubs_follow(struct cluster_node *n)
+{
+	struct cluster *c = n->cluster;
+	struct kith_hub_list held;
+	struct kith_member self;
+	struct hubs_file *f;
+
+	if (!n->started || (n->hubs != NULL && c->world.now < n->hubs->due) ||
+	    !kith_hub_list_read(&held, kith_node_hubs(n->node)))
+		return;
+	kith_node_self(n->node, &self);
+	if (self.status == KITH_STATUS_LEFT || self.status == KITH_STATUS_RESTARTING)
+		return; /* such a node takes no seeds */
+	f = file_of(n);
+	f->due = c->world.now + poll_us;
+	f->is_proven &= kith_hub_list_eq(&held, &f->newest);
+	f->newest = held;
+	if (!f->is_proven && answering(n, hosts_of(&held)) != 0) {
+		f->lingering = seeds_of(f) & ~hosts_of(&held);
+		f->former = hosts_of(&held);
+		f->is_proven = true;
+		kith_node_hubs_confirm(n->node, cluster_clock(c, n->index));
+	}
+	if (f->lingering != 0)
+		f->lingering = has_lagging_member(n) ? answering(n, f->lingering) : 0;
+	if (n->seed_hosts == seeds_of(f))
+		return;
+	n->seed_hosts = seeds_of(f);
+	report_line(c, n, "SEEDS %" PRIx64, n->seed_hosts);
+	cluster_give_seeds(c, n->index);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * sim/world/hubs.h: signed hubs. This is the operator's part, and the host's, which follows the
+ * rules of host/hubs.h. A list names its hubs, and a set of hubs has a bit for each of the first 64
+ * hosts.
+ */
+#ifndef KITH_SIM_HUBS_H
+#define KITH_SIM_HUBS_H
+
+#include "sim/world/cluster.h"
+
+/* Signs the next list. The hosts that have never started find it in their identity files. */
+void cluster_sign_hubs(struct cluster *c, uint64_t hubs);
+/* Gives the last list to host i. Returns the node's error. */
+int cluster_publish_hubs(struct cluster *c, uint32_t i);
+/* Returns whether host i has the last list, and all members that it lists as alive have confirmed it. */
+bool cluster_are_hubs_followed(const struct cluster *c, uint32_t i);
+
+/* Runs at each start. */
+void hubs_restore(struct cluster_node *n);
+/* Runs before each tick. */
+void hubs_follow(struct cluster_node *n);
+
+#endif
