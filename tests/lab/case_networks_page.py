@@ -19,7 +19,6 @@ PAGE = SOURCE / "man/kith-networks.7"
 LOOKUP = "dig |kith (members|services|status|ping)"  # repeated, because a reader types more slowly
 STATUS = {"kith ping rome": 1, "kith status": 1}
 ELSEWHERE = "A LAN WITH DHCP", "SEEDS FROM AN INVENTORY"  # contrib/check.d/seeds.sh runs these
-SETTING = r"printf '[network]\nmesh = partial\n' >/etc/kith/conf.d/mesh.conf"
 
 
 def steady(text):
@@ -45,11 +44,10 @@ class Reader:
         status, output = self.shells[host].run(command)
         assert status == 0, f"{host}: {command}\n{output.read_text()}"
 
-    def form(self, names, setting=SETTING):
+    def form(self, names, mesh="partial"):
         """Creates the cluster that a section assumes. Its hubs come first."""
-        self.prepare(names[0], "kith init prod --no-member --seed 10.0.0.1 --seed 10.0.0.2")
+        self.prepare(names[0], f"kith init prod --no-member --seed 10.0.0.1 --seed 10.0.0.2 --mesh {mesh}")
         for name in names:
-            self.prepare(name, setting)
             self.prepare(names[0], f"kith admit {name} --ssh root@{name}")
 
     def type(self, host, command, shown):
@@ -92,14 +90,33 @@ def reading(lab, section, places):
 
 
 def laptops_and_cloud_hosts(lab):
-    cloud = lab.net.routed("192.0.2.")
-    places = {"cloud-1": (cloud, 1), "cloud-2": (cloud, 2), "admin": (cloud, 9),
+    cloud = lab.net.cloud("10.0.0.", "192.0.2.")
+    places = {**{f"cloud-{number}": (cloud, number) for number in range(1, 5)}, "admin": (cloud, 9),
               "ann": (lab.net.home("192.168.1."), 20), "bob": (lab.net.home("192.168.1."), 31)}
     with reading(lab, "LAPTOPS AND CLOUD HOSTS", places) as reader:
         for host, command, shown in reader.read(before="kith wait"):
             if host == "ann":
                 reader.type("bob", command.replace("ann", "bob"), shown)
         reader.read()
+        for laptop in "ann", "bob":
+            reader.type(laptop, "kith status -v | grep -o '192.0.2.[1-4]:5484' | sort -u",
+                        "192.0.2.3:5484\n192.0.2.4:5484")
+            reader.type(laptop, "kith status --all", "healthy: 4 of 4 members are healthy\n...")
+
+
+def hub_without_its_address(lab):
+    """The reader has skipped the first step."""
+    cloud = lab.net.cloud("10.0.0.", "192.0.2.")
+    places = {"cloud-1": (cloud, 1), "cloud-2": (lab.net.cloud("10.1.0.", "198.51.100."), 2)}
+    with reading(lab, "DESCRIPTION", places) as reader:
+        reader.prepare("cloud-1", "kith init prod --no-member --mesh partial "
+                                  "--seed 192.0.2.1 --seed 198.51.100.2")
+        for name, cure in ("cloud-1", "to its public address"), ("cloud-2", "= 198.51.100.2:5484"):
+            admit = f"kith admit {name} --ssh root@{name} -t 3s"
+            for host, command in ("cloud-1", admit), (name, "kith status"):
+                printed = reader.shells[host].run(command)[1].read_text()
+                check(f"{command} names the cure for {name}", "set network.advertise " + cure in printed,
+                      printed)
 
 
 def hub_and_spoke(lab):
@@ -127,14 +144,16 @@ def an_existing_cluster(lab):
     centre = lab.net.routed("10.0.0.")
     places = {"hq-1": (centre, 1), "hq-2": (centre, 2)}
     with reading(lab, "AN EXISTING CLUSTER", places) as reader:
-        reader.form(list(places), setting=":")
+        reader.form(list(places), mesh="full")
+        for _, command, shown in reader.read(before="kith authority"):
+            reader.type("hq-2", command, shown)
         reader.read()
         reader.type("hq-1", "kith config show | grep 'mesh.*partial'", "")
         reader.type("hq-2", "kith status --all", "")
 
 
-STORIES = [laptops_and_cloud_hosts, hub_and_spoke, a_dmz, an_existing_cluster]
+STORIES = [laptops_and_cloud_hosts, hub_without_its_address, hub_and_spoke, a_dmz, an_existing_cluster]
 for heading in set(re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M)).difference(ELSEWHERE):
     has_story = heading.lower().replace(" ", "_") in (story.__name__ for story in STORIES)
     assert has_story or not examples.transcript(PAGE, heading), f"{heading} has commands: add its story"
-run(*(scene([story], hosts=6, cluster=False, network=Internet, host=Computer) for story in STORIES))
+run(*(scene([story], hosts=7, cluster=False, network=Internet, host=Computer) for story in STORIES))
