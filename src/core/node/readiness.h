@@ -5,6 +5,7 @@
  *
  * - A node is ready once a sync or a recent snapshot has informed it (core/local/partner.h).
  * - In a cold start nothing can inform it, so it concludes from its seeds that no member is ready.
+ * - A branch of a partial mesh that has an old snapshot and reaches nobody becomes ready alone.
  * - A ready node stays so: after a cut, its last view is the best answer.
  * - Only the end of its certificate or a large step of its clock changes that. The node must then
  *   become ready again, as after a start.
