@@ -259,6 +259,85 @@ static void a_laptop_that_wakes_elsewhere_finds_its_failed_members_at_once(void 
 	cluster_free(&c);
 }
 
+/* --- the address that answers ---------------------------------------------------------------- */
+
+static unsigned unanswered(struct cluster *c)
+{
+	return kith_node_unanswered(cluster_node(c, LAPTOP), &c->nodes[SERVER].mid);
+}
+
+static bool has_unanswered(struct cluster *c, void *set)
+{
+	return unanswered(c) == *(unsigned *)set;
+}
+
+/* Every host has two addresses, on two networks. */
+static struct cluster *with_two_networks(void)
+{
+	struct cluster_opts o;
+	struct cluster *c;
+
+	cluster_opts_init(&o, cluster_seed(1));
+	o.is_mesh_partial = true;
+	o.planes = 2;
+	c = cluster_new(3, &o);
+	for (uint32_t i = 0; i < c->count; i++)
+		c->nodes[i].seed_hosts = 1u << HUB;
+	return mesh_settle(c);
+}
+
+static void the_first_answer_already_leads_with_the_address_that_works(void **state)
+{
+	struct cluster *c = mesh_new(1, 1, 1);
+	const struct kith_addr addrs[] = {spare_ipv4, cluster_addr(c, SERVER)};
+
+	(void)state;
+	mesh_start(c, HUB);
+	mesh_start(c, SERVER);
+	assert_int_equal(
+		kith_node_advertise(cluster_node(c, SERVER), cluster_clock(c, SERVER), addrs, 2),
+		0);
+	process_tick(&c->nodes[SERVER]);
+	cluster_run(c, S);
+	mesh_start(c, LAPTOP);
+	mesh_wait_reach(c, LAPTOP, SERVER, KITH_REACH_DIRECT, S);
+	assert_int_equal(unanswered(c), 1 << 0);
+	cluster_run(c, 10 * S);
+	assert_int_equal(mesh_sent(c, LAPTOP, spare_ipv4, 60 * S), 0);
+	/* The order of the addresses changes, and the node remembers which one works. */
+	advertise_too(c, SERVER, spare_ipv4);
+	cluster_wait(c, AT_ONCE, has_unanswered, &(unsigned){1 << 1}, "the set follows the record");
+	cluster_free(&c);
+}
+
+static void another_address_leads_only_after_a_whole_series(void **state)
+{
+	struct cluster *c = with_two_networks();
+
+	(void)state;
+	assert_int_equal(unanswered(c), 0);
+	c->net.plane_down[0] = true;
+	kith_mesh_greet_all(cluster_node(c, LAPTOP));
+	process_tick(&c->nodes[LAPTOP]);
+	cluster_run(c, 600 * MS);
+	c->net.plane_down[0] = false;
+	assert_int_equal(unanswered(c), 0);
+	assert_false(cluster_try_wait(c, 5 * S, has_unanswered, &(unsigned){1}));
+	cluster_free(&c);
+}
+
+static void the_lead_follows_a_network_that_fails_and_returns(void **state)
+{
+	struct cluster *c = with_two_networks();
+
+	(void)state;
+	c->net.plane_down[0] = true;
+	cluster_wait(c, 20 * S, has_unanswered, &(unsigned){1}, "the second address leads");
+	c->net.plane_down[0] = false;
+	cluster_wait(c, 6 * S, has_unanswered, &(unsigned){0}, "the first address leads");
+	cluster_free(&c);
+}
+
 /* --- lost greetings and lost paths ----------------------------------------------------------- */
 
 static void a_fourth_greeting_follows_three_lost_ones(void **state)
@@ -350,6 +429,9 @@ int main(void)
 		cmocka_unit_test(both_ends_use_a_path_that_one_has_found),
 		cmocka_unit_test(a_member_is_greeted_once_it_sends_from_its_address),
 		cmocka_unit_test(a_laptop_that_wakes_elsewhere_finds_its_failed_members_at_once),
+		cmocka_unit_test(the_first_answer_already_leads_with_the_address_that_works),
+		cmocka_unit_test(another_address_leads_only_after_a_whole_series),
+		cmocka_unit_test(the_lead_follows_a_network_that_fails_and_returns),
 		cmocka_unit_test(a_fourth_greeting_follows_three_lost_ones),
 		cmocka_unit_test(one_lost_series_does_not_cost_a_member_its_address),
 		cmocka_unit_test(a_lost_path_is_retried_before_those_that_never_worked),

@@ -17,6 +17,7 @@ struct kith_node {
 	char (*names)[KITH_NAME_MAX + 1];       /* owned */
 	uint32_t count, room;
 	uint32_t self; /* index */
+	unsigned unanswered; /* of every member; any but 0 makes the mesh partial */
 	enum kith_expedited expedited; /* of every name */
 	struct kith_why whys[FAKE_WHYS]; /* of the member `why_of` */
 	uint32_t why_count, why_of;

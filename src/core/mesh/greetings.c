@@ -13,7 +13,7 @@ static void start_series(struct kith_node *n, const struct kith_peer *p, enum ki
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
 
 	l->series = (uint8_t)series;
-	l->tries = 0;
+	l->tries = l->greeted = 0;
 	l->greet_at = n->now;
 	if (n->own->peer != NULL)
 		kith_timer_set_earlier(n, &n->mesh->timer,
@@ -71,7 +71,7 @@ bool kith_mesh_on_record(struct kith_node *n, struct kith_peer *p,
 		return false;
 	m->links = links;
 	if (p->record != NULL)
-		kith_mesh_keep_answers(n, p, &record->body);
+		kith_mesh_renumber(n, p, &record->body);
 	if (p->record == NULL) {
 		*kith_mesh_link(n, p) = (struct kith_mesh_link){.pinged_at = KITH_NEVER,
 								.ping_due_at = KITH_NEVER,
@@ -143,6 +143,27 @@ void kith_mesh_verify_address(struct kith_node *n, const struct kith_peer *p)
 		start_series(n, p, KITH_SERIES_QUICK);
 }
 
+/* Of the members whose leading address is in doubt, the one that has waited longest is greeted. */
+void kith_mesh_verify_lead(struct kith_node *n)
+{
+	const struct kith_peer *next = NULL;
+	kith_us oldest_at = n->now - KITH_MESH_KEEPALIVE_US;
+
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, i);
+		const struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+		if (kith_peer_is_up(p) && l->state == KITH_LINK_DIRECT &&
+		    l->greet_at == KITH_NEVER && l->greeted_at <= oldest_at &&
+		    kith_mesh_doubts_address(n, p)) {
+			next = p;
+			oldest_at = l->greeted_at;
+		}
+	}
+	if (next != NULL)
+		start_series(n, next, KITH_SERIES_QUICK);
+}
+
 static bool awaits_retry(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_peer_is_up(p) && !kith_mesh_is_reachable(n, p) &&
@@ -189,14 +210,16 @@ bool kith_mesh_greets_family(const struct kith_node *n, const struct kith_peer *
 	       family == p->record->body.addrs[kith_peer_first_common_addr(n, p)].family;
 }
 
-void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p)
+void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p, uint8_t index)
 {
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
 	const bool has_returned = l->state == KITH_LINK_INBOUND && l->was_direct;
 
-	if (!kith_mesh_is_neighbour(n, p))
+	if (!kith_mesh_is_neighbour(n, p) || index >= p->record->body.addr_count)
 		return;
-	l->greet_at = l->unanswered_at = KITH_NEVER;
+	if (!kith_mesh_note_address(n, p, index))
+		l->greet_at = KITH_NEVER;
+	l->unanswered_at = KITH_NEVER;
 	l->greeted_at = n->now;
 	kith_mesh_apply(n, p, KITH_ON_ANSWER);
 	if (has_returned)
@@ -234,6 +257,11 @@ enum kith_greeting kith_mesh_take_greeting(struct kith_node *n, struct kith_peer
 		return KITH_GREETING_FIRST;
 	if (p->is_self || !kith_peer_is_present(p))
 		return KITH_GREETING_NONE;
+	if (series == KITH_SERIES_CLOSING && l->greeted != 0) {
+		kith_mesh_choose_address(n, p);
+		l->greet_at = n->now + KITH_MESH_LAST_GREETING_PERIODS * n->timing.period;
+		return KITH_GREETING_NONE;
+	}
 	if (series == KITH_SERIES_CLOSING) {
 		end_unanswered(n, p);
 		return KITH_GREETING_UNANSWERED;

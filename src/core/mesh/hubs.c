@@ -29,16 +29,6 @@ static bool has_answered_at(const struct kith_node *n, const struct kith_peer *p
 	return index >= 0 && (kith_mesh_link(n, p)->answered >> index & 1) != 0;
 }
 
-void kith_mesh_keep_answers(struct kith_node *n, const struct kith_peer *p,
-			    const struct kith_member_body *next)
-{
-	uint8_t answered = 0;
-
-	for (uint8_t i = 0; i < next->addr_count; i++)
-		answered |= (uint8_t)(has_answered_at(n, p, &next->addrs[i]) << i);
-	kith_mesh_link(n, p)->answered = answered;
-}
-
 /* Any member can advertise a seed's address, but only the real hub answers there. */
 static bool has_proof(const struct kith_node *n, const struct kith_peer *p)
 {

@@ -25,7 +25,8 @@
  * The timers
  *	greeting	Three greetings, two probe timeouts apart, and a fourth 5 periods later.
  *	retry		Each period, one unreachable member gets one more greeting.
- *	verification	A reachable member behind NAT is greeted every 15 s.
+ *	verification	A reachable member behind NAT is greeted every 15 s. So is one that sends
+ *			from another address than its leading one.
  *	hub ping	A branch pings one hub in each period.
  *	watch		A hub probes a neighbour whose ping is one probe timeout late.
  *	keepalive	A hub probes a neighbour behind NAT after 15 quiet seconds. For other members,
@@ -142,6 +143,7 @@ bool kith_mesh_review(struct kith_node *n)
 	survey(n);
 	m->turn++;
 	kith_mesh_retry_greeting(n);
+	kith_mesh_verify_lead(n);
 	if (m->hubs > 0 || m->is_hub) {
 		m->had_hub_at = n->now;
 		return m->has_claimant && m->turn % KITH_MESH_SLOW_DIAL_PERIODS == 0;

@@ -13,7 +13,8 @@
 #include "core/runtime/state.h"
 #include <kith/mesh.h>
 
-enum { KITH_GREETING_NUMBER = 1 }; /* of its ping; the numbers of rounds start at 16 */
+/* Of its ping, plus the index of the address. The numbers of rounds start at 16. */
+enum { KITH_GREETING_NUMBER = 1 };
 
 KITH_MUST_USE bool kith_mesh_init(struct kith_node *n);
 void kith_mesh_fini(struct kith_node *n);
@@ -47,8 +48,10 @@ void kith_mesh_on_datagram(struct kith_node *n, struct kith_peer *p, const struc
 void kith_mesh_greet_all(struct kith_node *n);
 /* The local node has lost an address, so each reachable member must answer its next greetings. */
 void kith_mesh_on_move(struct kith_node *n);
-/* Only in a partial mesh: p has answered a greeting. */
-void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p);
+/* Only in a partial mesh: p has answered a greeting of its address with this index. */
+void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p, uint8_t index);
+/* See kith_node_unanswered(). */
+uint8_t kith_mesh_unanswered(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether a relayed packet of p is a reason to test the direct path. */
 bool kith_mesh_tests_path(const struct kith_node *n, const struct kith_peer *p, bool has_services);
 /* The direct path to p has failed, although relays reach it. */
@@ -63,7 +66,8 @@ enum kith_greeting {
 	KITH_GREETING_REPEAT,
 	KITH_GREETING_UNANSWERED
 };
-bool kith_mesh_greets_family(const struct kith_node *n, const struct kith_peer *p, uint8_t family);
+/* Returns whether the greeting that is due goes to p's address with this index. */
+bool kith_mesh_greets_address(const struct kith_node *n, const struct kith_peer *p, uint8_t index);
 /* Takes the step that is due for p, and returns what to send. */
 enum kith_greeting kith_mesh_take_greeting(struct kith_node *n, struct kith_peer *p);
 /* Returns when that step is due, or KITH_NEVER. */

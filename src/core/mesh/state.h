@@ -63,7 +63,9 @@ struct kith_mesh_link {
 	uint8_t state;		/* enum kith_link_state; only kith_mesh_apply() changes it */
 	uint8_t series;		/* enum kith_series */
 	uint8_t tries;		/* the quick greetings of this series so far */
-	uint8_t answered; /* a bit for each address of its record that it has proven as a seed */
+	uint8_t answered;   /* a bit for each address of its record that it has proven as a seed */
+	uint8_t greeted;    /* a bit for each address that has answered this series */
+	uint8_t unanswered; /* see kith_node_unanswered() */
 	bool was_direct;
 	bool is_hub;
 };
@@ -112,15 +114,25 @@ void kith_mesh_expire_source(struct kith_node *n, struct kith_peer *p);
 
 /* --- greetings.c --- */
 
+bool kith_mesh_greets_family(const struct kith_node *n, const struct kith_peer *p, uint8_t family);
 void kith_mesh_greet_anew(struct kith_node *n, const struct kith_peer *p);
 void kith_mesh_verify_address(struct kith_node *n, const struct kith_peer *p);
+void kith_mesh_verify_lead(struct kith_node *n);
 void kith_mesh_retry_greeting(struct kith_node *n);
+
+/* --- addresses.c --- */
+
+/* Notes the answer to a greeting of this address. Returns whether the series must go on. */
+bool kith_mesh_note_address(struct kith_node *n, const struct kith_peer *p, uint8_t index);
+/* Call it at the end of a series that has got an answer. */
+void kith_mesh_choose_address(struct kith_node *n, const struct kith_peer *p);
+bool kith_mesh_doubts_address(const struct kith_node *n, const struct kith_peer *p);
+/* Call it before p, which has a record, gets the next one. */
+void kith_mesh_renumber(struct kith_node *n, const struct kith_peer *p,
+			const struct kith_member_body *next);
 
 /* --- hubs.c --- */
 
-/* Call it before p, which has a record, gets the next one. */
-void kith_mesh_keep_answers(struct kith_node *n, const struct kith_peer *p,
-			    const struct kith_member_body *next);
 /* Returns whether p is no hub even if it advertises a seed, because it has not answered there. */
 bool kith_mesh_is_claimant(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether p is another hub, up and a neighbour. */

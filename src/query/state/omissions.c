@@ -146,11 +146,12 @@ void kith_omissions_of_region(struct kith_writer *w, const struct kith_directory
 			      const struct kith_member *m, struct kith_bytes own_addrs,
 			      uint8_t family)
 {
+	const bool has_zones = kith_regions_are_on(&d->regions);
 	char reason[KITH_ZONE_MAX + 64];
 	struct kith_addr given;
 	uint8_t chosen, other;
 
-	if (!kith_regions_are_on(&d->regions) ||
+	if (!(has_zones || kith_regions_reorders(&d->regions, m, family)) ||
 	    !kith_regions_find_pair(m, family, &chosen, &other) ||
 	    kith_addr_same_host(&m->addrs[chosen], &m->addrs[other]))
 		return;
@@ -158,9 +159,13 @@ void kith_omissions_of_region(struct kith_writer *w, const struct kith_directory
 	snprintf(reason, sizeof(reason), "%s%s is %s this host's private network",
 		 m->zone[0] != '\0' ? "zone " : "a member without a zone", m->zone,
 		 kith_regions_is_outside(&d->regions, m) ? "not on" : "on");
-	if (kith_addr_same_host(&given, &m->addrs[chosen]))
+	if (kith_addr_same_host(&given, &m->addrs[chosen]) && !has_zones)
+		write_choice(w, m, given, m->addrs[other],
+			     "that address does not answer this host's pings",
+			     "to choose by zone instead, set answers.private-zones");
+	else if (kith_addr_same_host(&given, &m->addrs[chosen]))
 		write_choice(w, m, given, m->addrs[other], reason, "see answers.private-zones");
-	else if (kith_addr_same_host(&given, &m->addrs[other]))
+	else if (kith_addr_same_host(&given, &m->addrs[other]) && has_zones)
 		write_choice(w, m, given, m->addrs[chosen],
 			     "the instance is registered with that address",
 			     "to follow answers.private-zones, register it without an address");

@@ -153,6 +153,24 @@ static void the_explanation_names_no_empty_zone(void **state)
 	assert_true(explains("because a member without a zone is on this"));
 }
 
+static void without_zones_the_first_address_that_answers_leads(void **state)
+{
+	(void)state;
+	assert_true(stays(PRIVATE_FIRST));
+	w.rpc.node->unanswered = 1 << 0;
+	settle();
+	assert_true(
+		explains(PUBLIC " is given instead of " PRIVATE ", because that address does not"));
+	assert_true(becomes(PRIVATE_FIRST, PUBLIC_FIRST));
+	assert_true(becomes("", ""));
+	assert_true(prefers("n4.node.kith", PUBLIC, PRIVATE));
+	assert_true(gives("n4.node.kith", "fd00::4") && gives("n4.node.kith", "2001:db8::4"));
+	advertise(FAR, (const char *[]){PRIVATE, PUBLIC, "198.51.100.4", NULL});
+	assert_true(prefers("n4.node.kith", PUBLIC, "198.51.100.4"));
+	configure("b");
+	assert_true(prefers("n4.node.kith", PRIVATE, PUBLIC));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up_regions, tear_down)
@@ -162,6 +180,7 @@ int main(void)
 		TEST(an_instance_follows_its_owner),
 		TEST(another_region_gets_the_public_address_for_the_private_one),
 		TEST(the_explanation_names_no_empty_zone),
+		TEST(without_zones_the_first_address_that_answers_leads),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * A member may advertise several addresses of one family, such as a private and a public one. The
+ * first that answers a greeting leads in the answers, and those before it count as unanswered.
+ */
+#include "core/mesh/state.h"
+
+static bool has(uint8_t set, int index)
+{
+	return (set >> index & 1) != 0;
+}
+
+/* Returns the set of the addresses before this one, in its family. */
+static uint8_t earlier_than(const struct kith_peer *p, int index)
+{
+	const struct kith_addr *addrs = p->record->body.addrs;
+	uint8_t set = 0;
+
+	for (int i = 0; i < index; i++)
+		set |= (uint8_t)((addrs[i].family == addrs[index].family) << i);
+	return set;
+}
+
+/* Returns the addresses that would lead if they answered the present series. */
+static uint8_t awaited(const struct kith_peer *p, uint8_t answered)
+{
+	uint8_t set = 0;
+
+	for (int i = 0; i < p->record->body.addr_count; i++)
+		if (has(answered, i) && (earlier_than(p, i) & answered) == 0)
+			set |= earlier_than(p, i);
+	return set;
+}
+
+static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8_t set)
+{
+	if (set != kith_mesh_link(n, p)->unanswered)
+		kith_peer_changed(n, p);
+	kith_mesh_link(n, p)->unanswered = set;
+}
+
+uint8_t kith_mesh_unanswered(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_partial ? kith_mesh_link(n, p)->unanswered : 0;
+}
+
+bool kith_mesh_greets_address(const struct kith_node *n, const struct kith_peer *p, uint8_t index)
+{
+	const uint8_t greeted = kith_mesh_link(n, p)->greeted;
+
+	return kith_mesh_greets_family(n, p, p->record->body.addrs[index].family) &&
+	       (greeted == 0 || has(awaited(p, greeted), index));
+}
+
+/* An earlier address takes the lead with one answer. A later one takes it only at the end of the
+ * series, so that loss causes no flapping, unless no address has worked so far. */
+bool kith_mesh_note_address(struct kith_node *n, const struct kith_peer *p, uint8_t index)
+{
+	struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+	l->greeted |= (uint8_t)(1u << index);
+	if (kith_mesh_is_reachable(n, p))
+		set_unanswered(n, p, l->unanswered & (uint8_t)~l->greeted);
+	else
+		set_unanswered(n, p, awaited(p, l->greeted));
+	return awaited(p, l->greeted) != 0;
+}
+
+void kith_mesh_choose_address(struct kith_node *n, const struct kith_peer *p)
+{
+	set_unanswered(n, p, awaited(p, kith_mesh_link(n, p)->greeted));
+}
+
+/* A member that sends from another address than the leading one may have lost that, or regained a
+ * better one. */
+bool kith_mesh_doubts_address(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_mesh_link *l = kith_mesh_link(n, p);
+	const int source = kith_peer_lists(p, &l->source);
+
+	return source >= 0 &&
+	       (has(l->unanswered, source) || (earlier_than(p, source) & ~l->unanswered) != 0);
+}
+
+static uint8_t renumbered(const struct kith_peer *p, const struct kith_member_body *next,
+			  uint8_t set)
+{
+	uint8_t result = 0;
+
+	for (uint8_t i = 0; i < next->addr_count; i++) {
+		const int former = kith_peer_lists(p, &next->addrs[i]);
+
+		result |= (uint8_t)((former >= 0 && has(set, former)) << i);
+	}
+	return result;
+}
+
+void kith_mesh_renumber(struct kith_node *n, const struct kith_peer *p,
+			const struct kith_member_body *next)
+{
+	struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+	l->answered = renumbered(p, next, l->answered);
+	l->greeted = renumbered(p, next, l->greeted);
+	l->unanswered = renumbered(p, next, l->unanswered);
+}
