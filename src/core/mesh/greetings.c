@@ -36,9 +36,13 @@ void kith_mesh_greet_all(struct kith_node *n)
 
 /* A hub is reachable from every site. The rounds that test the other paths would take longer, and a
  * busy node does not start them at all. */
-void kith_mesh_on_move(struct kith_node *n)
+void kith_mesh_on_move(struct kith_node *n, const struct kith_addr *addrs, size_t count)
 {
-	for (uint32_t i = 0; n->mesh->is_partial && i < n->peers->count; i++)
+	bool keeps_all = true;
+
+	for (uint8_t i = 0; i < n->own->body.addr_count; i++)
+		keeps_all &= kith_addr_is_among(&n->own->body.addrs[i], addrs, count);
+	for (uint32_t i = 0; n->mesh->is_partial && !keeps_all && i < n->peers->count; i++)
 		if (!kith_mesh_is_hub(n, kith_ring_at(n, i)))
 			kith_mesh_apply(n, kith_ring_at(n, i), KITH_ON_SELF_MOVED);
 }

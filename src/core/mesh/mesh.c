@@ -38,10 +38,11 @@
  *
  * This file surveys the links once a period, and derives the local node's own role from them.
  */
-#include "core/mesh/state.h"
+#include "core/mesh/mesh.h"
 
 #include "base/mem.h"
 #include "core/members/isolation.h"
+#include "core/mesh/state.h"
 #include "core/trust/self.h"
 
 bool kith_mesh_init(struct kith_node *n)

@@ -46,8 +46,9 @@ void kith_mesh_on_return(struct kith_node *n, struct kith_peer *p);
 void kith_mesh_on_datagram(struct kith_node *n, struct kith_peer *p, const struct kith_addr *from);
 /* The local address, key or standing has changed, so earlier greetings may have another result now. */
 void kith_mesh_greet_all(struct kith_node *n);
-/* The local node has lost an address, so each reachable member must answer its next greetings. */
-void kith_mesh_on_move(struct kith_node *n);
+/* Call it before the local node advertises these addresses. If it loses one, each reachable member
+ * must answer its next greetings. */
+void kith_mesh_on_move(struct kith_node *n, const struct kith_addr *addrs, size_t count);
 /* Only in a partial mesh: p has answered a greeting of its address with this index. */
 void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p, uint8_t index);
 /* See kith_node_unanswered(). */

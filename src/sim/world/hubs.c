@@ -41,54 +41,6 @@ static struct hubs_file *file_of(struct cluster_node *n)
 	return n->hubs;
 }
 
-/* --- the operator --- */
-
-void cluster_sign_hubs(struct cluster *c, uint64_t hubs)
-{
-	char seeds[KITH_HUB_TEXT_MAX + 1] = "";
-	struct kith_identity signer;
-	struct kith_cid cid;
-	int len = 0;
-	bool is_signed;
-
-	for (uint32_t k = 0; k < CLUSTER_SEEDS_MAX; k++)
-		if ((hubs >> k & 1) != 0)
-			len += snprintf(seeds + len, sizeof(seeds) - (size_t)len, "%sn%02u.example",
-					len > 0 ? " " : "", k);
-	kith_cid_make(&cid, c->cluster_name);
-	is_signed = kith_identity_init(&signer, c->authority_seed) == 0 &&
-		    kith_hub_list_sign(&c->hubs, &signer, &cid, kith_hub_list_number(&c->hubs) + 1,
-				       seeds);
-	assert(is_signed);
-	for (uint32_t i = 0; i < c->count; i++)
-		if (c->nodes[i].starts == 0 && c->nodes[i].hubs == NULL)
-			*file_of(&c->nodes[i]) =
-				(struct hubs_file){.newest = c->hubs, .former = hubs};
-}
-
-int cluster_publish_hubs(struct cluster *c, uint32_t i)
-{
-	const int error = kith_node_hubs_announce(c->nodes[i].node, cluster_clock(c, i),
-						  kith_hub_list_bytes(&c->hubs));
-
-	process_tick(&c->nodes[i]);
-	return error;
-}
-
-bool cluster_are_hubs_followed(const struct cluster *c, uint32_t i)
-{
-	const struct cluster_node *n = &c->nodes[i];
-	struct kith_member m;
-
-	if (n->hubs == NULL || !kith_hub_list_eq(&n->hubs->newest, &c->hubs))
-		return false;
-	for (uint32_t cursor = 0; kith_node_members(n->node, &cursor, &m);)
-		if (m.status == KITH_STATUS_ALIVE &&
-		    kith_node_hubs_of(n->node, &m.mid) != KITH_HUBS_FOLLOWED)
-			return false;
-	return true;
-}
-
 /* --- the host --- */
 
 static uint64_t answering(const struct cluster_node *n, uint64_t hubs)
@@ -121,7 +73,7 @@ static uint64_t seeds_of(const struct hubs_file *f)
 	return hosts_of(&f->newest) | f->former | f->lingering;
 }
 
-void hubs_restore(struct cluster_node *n)
+static void restore(struct cluster_node *n)
 {
 	const kith_us now = cluster_clock(n->cluster, n->index);
 	struct hubs_file *f = n->hubs;
@@ -135,7 +87,7 @@ void hubs_restore(struct cluster_node *n)
 		kith_node_hubs_confirm(n->node, now);
 }
 
-void hubs_follow(struct cluster_node *n)
+static void follow(struct cluster_node *n)
 {
 	struct cluster *c = n->cluster;
 	struct kith_hub_list held;
@@ -165,4 +117,54 @@ void hubs_follow(struct cluster_node *n)
 	n->seed_hosts = seeds_of(f);
 	report_line(c, n, "SEEDS %" PRIx64, n->seed_hosts);
 	cluster_give_seeds(c, n->index);
+}
+
+/* --- the operator --- */
+
+void cluster_sign_hubs(struct cluster *c, uint64_t hubs)
+{
+	char seeds[KITH_HUB_TEXT_MAX + 1] = "";
+	struct kith_identity signer;
+	struct kith_cid cid;
+	int len = 0;
+	bool is_signed;
+
+	for (uint32_t k = 0; k < CLUSTER_SEEDS_MAX; k++)
+		if ((hubs >> k & 1) != 0)
+			len += snprintf(seeds + len, sizeof(seeds) - (size_t)len, "%sn%02u.example",
+					len > 0 ? " " : "", k);
+	kith_cid_make(&cid, c->cluster_name);
+	is_signed = kith_identity_init(&signer, c->authority_seed) == 0 &&
+		    kith_hub_list_sign(&c->hubs, &signer, &cid, kith_hub_list_number(&c->hubs) + 1,
+				       seeds);
+	assert(is_signed);
+	c->on_start = restore;
+	c->before_tick = follow;
+	for (uint32_t i = 0; i < c->count; i++)
+		if (c->nodes[i].starts == 0 && c->nodes[i].hubs == NULL)
+			*file_of(&c->nodes[i]) =
+				(struct hubs_file){.newest = c->hubs, .former = hubs};
+}
+
+int cluster_publish_hubs(struct cluster *c, uint32_t i)
+{
+	const int error = kith_node_hubs_announce(c->nodes[i].node, cluster_clock(c, i),
+						  kith_hub_list_bytes(&c->hubs));
+
+	process_tick(&c->nodes[i]);
+	return error;
+}
+
+bool cluster_are_hubs_followed(const struct cluster *c, uint32_t i)
+{
+	const struct cluster_node *n = &c->nodes[i];
+	struct kith_member m;
+
+	if (n->hubs == NULL || !kith_hub_list_eq(&n->hubs->newest, &c->hubs))
+		return false;
+	for (uint32_t cursor = 0; kith_node_members(n->node, &cursor, &m);)
+		if (m.status == KITH_STATUS_ALIVE &&
+		    kith_node_hubs_of(n->node, &m.mid) != KITH_HUBS_FOLLOWED)
+			return false;
+	return true;
 }

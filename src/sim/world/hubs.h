@@ -16,9 +16,4 @@ int cluster_publish_hubs(struct cluster *c, uint32_t i);
 /* Returns whether host i has the last list, and all members that it lists as alive have confirmed it. */
 bool cluster_are_hubs_followed(const struct cluster *c, uint32_t i);
 
-/* Runs at each start. */
-void hubs_restore(struct cluster_node *n);
-/* Runs before each tick. */
-void hubs_follow(struct cluster_node *n);
-
 #endif

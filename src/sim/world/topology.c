@@ -28,9 +28,9 @@ bool topology_hides(const struct net *net, uint32_t from, uint32_t to)
 	return enters_site(&net->hosts[from], &net->hosts[to]) && !net->hosts[to].is_forwarded;
 }
 
-bool topology_rejects(const struct net *net, uint32_t from, uint32_t to)
+bool topology_drops(const struct net *net, uint32_t from, uint32_t to)
 {
-	return net->hosts[to].rejects && topology_hides(net, from, to);
+	return !net->hosts[to].rejects && topology_hides(net, from, to);
 }
 
 static uint16_t port_shift(const struct net_host *h)

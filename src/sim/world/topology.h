@@ -16,8 +16,8 @@
 void topology_place(struct net *net, uint32_t host, uint32_t first, kith_us forget_us);
 /* Returns whether `from` cannot open a flow to `to`. */
 bool topology_hides(const struct net *net, uint32_t from, uint32_t to);
-/* Returns whether a firewall answers a packet that opens no flow with a reset or an ICMP error. */
-bool topology_rejects(const struct net *net, uint32_t from, uint32_t to);
+/* Returns whether such a packet gets neither a reset nor an ICMP error. */
+bool topology_drops(const struct net *net, uint32_t from, uint32_t to);
 /* Translates the ports of a datagram, and returns whether it gets through. */
 bool topology_passes(struct net *net, uint32_t from, uint32_t to, struct kith_addr *source,
 		     struct kith_addr *destination);
