@@ -471,3 +471,21 @@ tests:
         exp_alerts:
           - exp_labels: {job: kith}
             exp_annotations: {summary: "Prometheus finds no kithd: check the discovery url and http.monitor"}
+  # Two hubs see a drained till, and later a critical printer, in their branches.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x30'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x30'}
+      - {series: 'kith_branch_instances{instance="a",service="till",state="drained"}', values: '1x30'}
+      - {series: 'kith_branch_instances{instance="a",service="printer",state="critical"}', values: '_x10 2x20'}
+      - {series: 'kith_branch_instances{instance="b",service="printer",state="critical"}', values: '_x10 2x20'}
+    alert_rule_test:
+      - {alertname: KithBranchCheckFailing, eval_time: 14m}
+      - alertname: KithBranchCheckFailing
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: printer}
+            exp_annotations:
+              summary: >-
+                2 instances of printer in branches of prod are critical:
+                on a hub, kith services --all health=critical names them

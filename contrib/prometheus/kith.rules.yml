@@ -191,6 +191,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} failed to reload and uses its previous configuration: run kithd --check"
 
+      # Prometheus cannot scrape the branches of a partial mesh, so the hubs report their checks.
+      - alert: KithBranchCheckFailing
+        expr: >
+          max by (cluster, service) (kith_branch_instances{state="critical"}
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
+        for: 5m
+        annotations:
+          summary: >-
+            {{ $value }} instances of {{ $labels.service }} in branches of {{ $labels.cluster }} are critical:
+            on a hub, kith services --all health=critical names them
+
       - record: service:kith_service_up:sum
         expr: >
           sum by (cluster, service) (kith_service_up

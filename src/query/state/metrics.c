@@ -8,6 +8,7 @@
 #include "query/codec/when.h"
 #include "query/state/members.h"
 #include "query/state/problems.h"
+#include "query/state/reach.h"
 
 #include <string.h>
 
@@ -50,6 +51,7 @@
 	X(members, "members by state, this host included") \
 	X(members_absent, "failed members by the reason of their absence; failed and overdue are faults") \
 	X(services, "services of the whole cluster by state, as seen from here") \
+	X(branch_instances, "on a hub: drained, critical and warning instances that it cannot reach") \
 	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
 	X(expiry_near, "1 if an expiry of this kind is near enough to need action") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
@@ -421,6 +423,36 @@ static void services(struct scrape *m, const char *name)
 #define X(upper, word) of_state(m, name, word, d->states[KITH_OFFER_##upper]);
 	SERVICE_STATES(X)
 #undef X
+}
+
+static void branch_instances_of(struct scrape *m, const char *name, const struct kith_offer_range *range)
+{
+	enum { DRAINED = KITH_SERVICE_HEALTH_COUNT, STATES };
+	uint32_t counts[STATES] = {0};
+
+	for (uint32_t i = 0; i < range->count; i++) {
+		const struct kith_offer *o = kith_range_offer(range, i);
+
+		if (kith_offer_has_remote_fault(o))
+			counts[o->service.maintenance ? DRAINED : (int)o->service.health]++;
+	}
+	for (int state = 0; state < STATES; state++) {
+		const char *word =
+			state == DRAINED ? "drained" : kith_service_health_name((enum kith_service_health)state);
+		const struct label labels[] = {{"service", kith_range_offer(range, 0)->service.name},
+					       {"state", kith_bytes_of(word)}};
+
+		if (counts[state] > 0)
+			sample(m, name, labels, 2, counts[state]);
+	}
+}
+
+static void branch_instances(struct scrape *m, const char *name)
+{
+	if (!kith_reach_is_hub(m->s->host.node))
+		return;
+	for (struct kith_offer_range range = {0}; kith_directory_next_name(m->s->host.directory, &range);)
+		branch_instances_of(m, name, &range);
 }
 
 static void service_up(struct scrape *m, const char *name)

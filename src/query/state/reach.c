@@ -20,6 +20,21 @@ const char *kith_reach_word(const struct kith_node *node, const struct kith_memb
 	}
 }
 
+const char *kith_reach_target_word(const struct kith_node *node, const struct kith_member *m)
+{
+	if (kith_node_mesh(node) == KITH_MESH_FULL || m->status != KITH_STATUS_FAILED)
+		return kith_reach_word(node, m);
+	return kith_node_reach(node, &m->mid) == KITH_REACH_DIRECT ? "direct" : "none";
+}
+
+bool kith_reach_is_hub(const struct kith_node *node)
+{
+	struct kith_member self;
+
+	kith_node_self(node, &self);
+	return kith_node_mesh(node) == KITH_MESH_PARTIAL && kith_reach_is_required(node, &self);
+}
+
 bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m)
 {
 	struct kith_seed seed;
