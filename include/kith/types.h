@@ -112,6 +112,14 @@ struct kith_alloc {
 	void *ctx; /* borrowed as long as the node lives */
 };
 
+/* What it means when a member stops answering; see node.absence in kith.conf(5). */
+enum kith_absence_mode {
+	KITH_ABSENCE_MODE_AUTO,    /* a failure; the host of a ticket or a pool is soon forgotten */
+	KITH_ABSENCE_MODE_FAILURE, /* a failure, and the member stays listed like an admitted one */
+	KITH_ABSENCE_MODE_SLEEP,   /* no fault; the member stays listed too */
+	KITH_ABSENCE_MODE_COUNT
+};
+
 /* Sizes that the formats fix (kith-protocol(7)). */
 enum {
 	KITH_KEY_LEN = 32,          /* cluster key, identity seed, Ed25519 and X25519 public keys */

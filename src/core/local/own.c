@@ -45,7 +45,8 @@ void kith_own_note_certificate(struct kith_node *n)
 
 	kith_replace_claim(n, n->own->certificate, &body->claim);
 	body->flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL;
-	if (kith_trust_is_by_ticket(n, &n->own->certificate->c))
+	if (kith_trust_is_by_ticket(n, &n->own->certificate->c) &&
+	    kith_member_body_absence(body) == KITH_ABSENCE_MODE_AUTO)
 		body->flags |= KITH_MEMBER_EPHEMERAL;
 }
 

@@ -6,6 +6,7 @@
 #include "core/members/peer.h"
 #include "core/members/trace.h"
 #include "core/runtime/state.h"
+#include "core/trust/self.h"
 
 /* What is left of it now: exact at each half-life, and a straight line between two of them. */
 static uint32_t penalty(const struct kith_flap *f, kith_us now)
@@ -63,6 +64,9 @@ void kith_flap_returned(struct kith_node *n, struct kith_peer *p)
 	bool is_shared;
 
 	if (l == NULL || kith_mass_failure_is_recent(n)) /* the network was at fault */
+		return;
+	/* A sleeper also loses its network often, and each time its peers seem to fail. */
+	if (kith_peer_may_sleep(p) || kith_member_body_absence(&n->own->body) == KITH_ABSENCE_MODE_SLEEP)
 		return;
 	f = &l->flap;
 	is_shared = shares_outage(n, p);

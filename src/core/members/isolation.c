@@ -14,9 +14,15 @@
 #define PAUSE_PER_MEMBER_US ((kith_us)100)
 #define ISOLATED_PAUSE_PER_MEMBER_US KITH_MS
 
+bool kith_peer_may_sleep(const struct kith_peer *p)
+{
+	return kith_member_body_absence(&p->record->body) == KITH_ABSENCE_MODE_SLEEP;
+}
+
 bool kith_peer_is_stopped(const struct kith_peer *p)
 {
-	return p->status == KITH_STATUS_FAILED && p->record->body.state == KITH_MEMBER_RESTARTING;
+	return p->status == KITH_STATUS_FAILED &&
+	       (p->record->body.state == KITH_MEMBER_RESTARTING || kith_peer_may_sleep(p));
 }
 
 bool kith_mass_failure_is_recent(const struct kith_node *n)

@@ -3,9 +3,10 @@
  * core/members/isolation.h: decides whether the local node may be cut off.
  *
  * A mass failure lasts while more than a third of the members are failed, and at least two. Members
- * that left or announced their stop do not count, because their silence has a known cause. Nor do
- * members that failed long ago, unless no other member is left: a cluster of spot instances
- * collects many of those. The protocol then prepares for many returns, which cost by the member.
+ * that left, announced their stop or may sleep do not count, because their silence has a known
+ * cause. Nor do members that failed long ago, unless no other member is left: a cluster of spot
+ * instances collects many of those. The protocol then prepares for many returns, which cost by the
+ * member.
  *
  * The node is isolated if the missing hosts (census.h) pass that threshold too. Only this verdict
  * leaves the core, in the view and in events.
@@ -15,7 +16,9 @@
 
 #include "core/members/peer.h"
 
-/* Returns whether the member announced a restart and did not come back in time. */
+/* Returns whether the member declares that its absence is sleep. */
+bool kith_peer_may_sleep(const struct kith_peer *p);
+/* Returns whether the member has failed after it announced a restart, or that it may sleep. */
 bool kith_peer_is_stopped(const struct kith_peer *p);
 /* Returns whether a mass failure lasts, or ended within KITH_FLAP_REJOINED. */
 bool kith_mass_failure_is_recent(const struct kith_node *n);

@@ -13,7 +13,7 @@
 
 struct kith_lost_addr {
 	struct kith_addr addr;
-	bool has_stopped; /* the member had announced a restart, so a partition is unlikely */
+	bool has_stopped; /* it had announced a restart or sleep, so a partition is unlikely */
 	uint8_t rebuffs;  /* consecutive dials that something else answered */
 	kith_us since;
 };
