@@ -112,6 +112,11 @@ def first_host(lab):
     expect("a repeat reports no change", admit, 0, "nothing changed")
     check("also in JSON", json.loads(on("admin", admit + " --json"))["changed"] is False)
     check("and makes none", on("one", files) == before)
+    for text in "default of node.absence updated", "nothing changed":
+        expect(f"a repeat with --absence reports: {text}", f"{admit} --absence sleep", 0, text)
+    on("admin", admit)
+    check("and the running host declares it from then on", '"sleep"' in on("one", "kith --json why one"))
+    on("admin", f"{admit} --absence auto")
     on("one", f"{STOP}; rm -f /var/lib/kith/kept")
     expect("a second host does not become ready alone", "kith admit two --ssh two -t 3s", 6, "refused")
     reinstall("two")
@@ -163,6 +168,7 @@ def older_host():
     expect("a host of release 1.2.0 is admitted", admit, 0, "started\nkith: warning: nothing is scheduled")
     on("two", "kith renew --auto && kith ping one")
     expect("and only once", admit, 0, "running member of prod; nothing changed")
+    expect("--absence warns there", f"{admit} --absence sleep", 0, "--absence needs kith 1.7.0 on old")
     for options in ("-z b", "--reissue", "-a copy/prod.authority"):
         expect(f"{options} needs an upgrade", f"{admit} {options}", 6, "upgrade that host")
     expect("it gets no second name", f"{OLDER} kith admit x --ssh two", 6, "identity of old")

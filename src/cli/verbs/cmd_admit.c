@@ -30,6 +30,7 @@ static const struct kith_flag kith_admit_flags[] = {
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
 	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
 	{"key", 'k', "PK", "the host's public key, from kith init --identity"},
+	{"absence", 0, "KIND", "what its absence means: auto, failure, or sleep for a laptop"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
@@ -136,6 +137,7 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES)
 		got = kith_gate_certify(c, &signer, m, true, &file);
 	if (got == KITH_EXIT_YES) {
+		file.absence = m->absence;
 		file.has_identity = !kith_args_has(a, "key");
 		memcpy(file.identity, seed, sizeof(seed));
 		got = kith_admit_print(c, m, &file, kith_former_warn_host(c, &signer.log, &file));
@@ -162,6 +164,8 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "see kith help admit",
 				     login != NULL ? "--ssh asks the host for its key, so omit --key"
 						   : "--renewer needs --ssh");
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_absence(c, a, &m.absence);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_check_dots(c, m.name);
 	if (got == KITH_EXIT_YES)

@@ -100,7 +100,11 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 	if (is_ahead)
 		kith_cli_say(c, "%s has %s, until %s; %s\n  %s", f->name,
 			     e->plan.verdict == KITH_PLAN_POOLED ? "its pool's certificate" : "a newer certificate",
-			     end, e->changes_keys_or_seeds ? "it took the keys and seeds" : "nothing changed", hint);
+			     end,
+			     e->changes_keys_or_seeds ? "it took the keys and seeds"
+			     : e->changes_absence     ? "it took the default of node.absence"
+						      : "nothing changed",
+			     hint);
 	else if (is_done && !is_changed)
 		kith_cli_say(c, "%s is already a member until %s; nothing changed", f->name, end);
 	else if (is_done)

@@ -27,6 +27,7 @@ static const struct kith_flag kith_ticket_flags[] = {
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
 	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
+	{"absence", 0, "KIND", "what a host's absence means: auto, failure or sleep"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
@@ -156,6 +157,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	struct kith_authority_file authority;
 	struct kith_signer signer = {.file = &authority, .only = &kith_signer_no_host};
 	uint8_t seed[KITH_KEY_LEN] = {0};
+	struct kith_absence_choice absence;
 	struct kith_vouching v;
 	struct kith_idfile f;
 	enum kith_exit got = kith_admit_find_authority(c, a, &authority);
@@ -163,6 +165,8 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got != KITH_EXIT_YES)
 		return got;
 	got = read_scope(c, a, &authority, &v);
+	if (got == KITH_EXIT_YES)
+		got = kith_admit_absence(c, a, &absence);
 	if (got == KITH_EXIT_YES)
 		got = kith_signer_open(c, &signer, false);
 	if (got == KITH_EXIT_YES)
@@ -176,6 +180,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
+		f.absence = absence;
 		got = publish(c, &f, &signer);
 		if (got == KITH_EXIT_YES)
 			got = print(c, &v, &f, &authority);
@@ -195,8 +200,9 @@ const struct kith_verb kith_verb_ticket = {
 	.help = "Prints a ticket, for hosts that are created in bulk or from an image. Each host\n"
 		"that joins with it creates its own identity, and is a member within the\n"
 		"ticket's scope until the ticket expires. It is forgotten ten minutes after it\n"
-		"fails. Without --name, --zone and --service, the ticket is like a shared\n"
-		"password: anyone who has it can join as any host.\n"
+		"fails, unless --absence is failure or sleep. Without --name, --zone and\n"
+		"--service, the ticket is like a shared password: anyone who has it can join as\n"
+		"any host.\n"
 		"With a pool's file as --authority, the hosts outlive the ticket.",
 	.example = "--name 'job-*' --service web --ttl 1d >job.join",
 	.flags = kith_ticket_flags,

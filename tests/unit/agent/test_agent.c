@@ -420,6 +420,20 @@ static void the_size_of_1_5_0_has_no_mesh(void **state)
 	assert_int_equal(kith_node_mesh(kith_agent_node(agents[1])), KITH_MESH_PARTIAL);
 }
 
+static void the_size_of_1_6_0_has_no_absence(void **state)
+{
+	(void)state;
+	configs[0].size = offsetof(struct kith_agent_config, absence);
+	configs[0].absence = configs[1].absence = "nap";
+	start(0);
+	assert_int_equal(self_of(0).absence_mode, KITH_ABSENCE_MODE_AUTO);
+	assert_int_equal(kith_agent_open(&agents[1], &configs[1], why, sizeof why), KITH_EINVAL);
+	assert_non_null(strstr(why, "'nap' is unknown: use auto, failure or sleep"));
+	configs[1].absence = "sleep";
+	start(1);
+	assert_int_equal(self_of(1).absence_mode, KITH_ABSENCE_MODE_SLEEP);
+}
+
 static void the_authority_of_the_file_counts_towards_the_limit(void **state)
 {
 	char texts[KITH_AUTHORITIES_MAX][KITH_KEY_TEXT_LEN + 1];
@@ -508,6 +522,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_first_size_of_the_configuration_still_opens,
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(the_size_of_1_5_0_has_no_mesh, setup, teardown),
+		cmocka_unit_test_setup_teardown(the_size_of_1_6_0_has_no_absence, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_size_of_1_2_0_has_no_authorities, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(the_authority_of_the_file_counts_towards_the_limit,

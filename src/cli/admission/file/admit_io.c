@@ -72,6 +72,17 @@ enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 	return got;
 }
 
+enum kith_exit kith_admit_absence(struct kith_cli *c, const struct kith_args *a,
+				  struct kith_absence_choice *absence)
+{
+	const char *word = kith_args_get(a, "absence");
+
+	if (kith_absence_choice_read(absence, word))
+		return KITH_EXIT_YES;
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+			     "--absence: '%s' is unknown: use " KITH_ABSENCE_MODES_TEXT, word);
+}
+
 enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len)
 {
 	kith_admit_forbid_dumps();

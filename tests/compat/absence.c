@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: ISC */
+/* The bytes of node.absence, as 1.7.0 writes them. Never edit them. */
+#include "files/idfile.h"
+#include "wire/record.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static const struct {
+	enum kith_absence_mode mode;
+	uint8_t profile; /* with the timing profile wan */
+	const char *line;
+} forms[] = {
+	{KITH_ABSENCE_MODE_AUTO, 0x02, "\n# absence = auto\n"},
+	{KITH_ABSENCE_MODE_FAILURE, 0x12, "\n# absence = failure\n"},
+	{KITH_ABSENCE_MODE_SLEEP, 0x22, "\n# absence = sleep\n"},
+};
+enum { FORMS = sizeof(forms) / sizeof(*forms), PROFILE_AT = 41 };
+
+static void the_member_record(void **state)
+{
+	uint8_t wanted[45] = {[34] = KITH_MEMBER_ALIVE}, bytes[KITH_RECORD_MAX];
+	struct kith_member_body body = {.state = KITH_MEMBER_ALIVE, .profile = 2}, read;
+
+	(void)state;
+	for (size_t i = 0; i < FORMS; i++) {
+		size_t len = sizeof(bytes);
+
+		wanted[PROFILE_AT] = forms[i].profile;
+		kith_member_body_set_absence(&body, forms[i].mode);
+		assert_int_equal(kith_member_body_write(&body, bytes, &len), 0);
+		assert_int_equal(len, sizeof(wanted));
+		assert_memory_equal(bytes, wanted, len);
+		wanted[PROFILE_AT] |= 0xc0; /* a later release may use these bits */
+		assert_int_equal(kith_member_body_read((struct kith_bytes){wanted, len}, &read), 0);
+		assert_int_equal(kith_member_body_absence(&read), forms[i].mode);
+	}
+	read.profile = 0x32; /* and the fourth value */
+	assert_int_equal(kith_member_body_absence(&read), KITH_ABSENCE_MODE_AUTO);
+}
+
+static void the_files(void **state)
+{
+	static struct kith_idfile ticket = {.cluster = "vectors",
+					    .authority_count = 1,
+					    .cluster_key_count = 1,
+					    .has_ticket = true};
+	static struct kith_idfile read;
+	char text[KITH_IDFILE_TEXT_MAX];
+	struct kith_report r = {0};
+	size_t len = kith_idfile_print(&ticket, text);
+
+	(void)state;
+	assert_null(strstr(text, "absence"));
+	assert_int_equal(kith_idfile_parse("-", text, len, &read, &r), KITH_FILE_OK);
+	assert_false(read.absence.is_given);
+	for (size_t i = 0; i < FORMS; i++) {
+		ticket.absence = (struct kith_absence_choice){true, forms[i].mode};
+		len = kith_idfile_print(&ticket, text);
+		assert_non_null(strstr(text, forms[i].line));
+		assert_int_equal(kith_idfile_parse("-", text, len, &read, &r), KITH_FILE_OK);
+		assert_true(kith_absence_choice_eq(read.absence, ticket.absence));
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_member_record),
+		cmocka_unit_test(the_files),
+	};
+
+	return cmocka_run_group_tests_name("compat/absence", tests, NULL, NULL);
+}
