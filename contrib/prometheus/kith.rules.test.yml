@@ -489,3 +489,18 @@ tests:
               summary: >-
                 2 instances of printer in branches of prod are critical:
                 on a hub, kith services --all health=critical names them
+  # A laptop and a server each run a service of their own, and then vanish.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="ann",cluster="prod"}', values: '1x10 stale'}
+      - {series: 'kith_may_sleep{instance="ann"}', values: '1x10 stale'}
+      - {series: 'kith_service_up{instance="ann",service="preview",id="preview"}', values: '1x10 stale'}
+      - {series: 'kith_node_info{instance="db",cluster="prod"}', values: '1x10 stale'}
+      - {series: 'kith_may_sleep{instance="db"}', values: '0x10 stale'}
+      - {series: 'kith_service_up{instance="db",service="db",id="db"}', values: '1x10 stale'}
+    alert_rule_test:
+      - alertname: KithServiceDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: db}
+            exp_annotations: {summary: "no instance of db in prod is usable"}

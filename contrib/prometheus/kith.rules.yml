@@ -207,9 +207,12 @@ groups:
           sum by (cluster, service) (kith_service_up
             * on (instance) group_left (cluster) instance:kith_node_info:unique)
 
-      # A job that ends within five minutes is not missed.
+      # A job that ends within five minutes is not missed, and neither is a service that only laptops run.
       - record: service:kith_service_up:established
-        expr: count_over_time(service:kith_service_up:sum[5m:30s]) >= 10
+        expr: >
+          count_over_time(service:kith_service_up:sum[5m:30s]) >= 10
+          and on (cluster, service) ((kith_service_up unless on (instance) kith_may_sleep == 1)
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
 
       - alert: KithServiceDown
         # A deregistered instance has no series, as after the exit of kith run.

@@ -33,6 +33,12 @@ static bool is_lost(const struct kith_member *m)
 	return m->status == KITH_STATUS_FAILED || (m->unconfirmed && m->status != KITH_STATUS_LEFT);
 }
 
+/* A sleeper is away so often that its last state is no good guess. */
+static bool is_worth_remembering(const struct kith_member *m)
+{
+	return is_lost(m) && m->absence_mode != KITH_ABSENCE_MODE_SLEEP;
+}
+
 static struct kith_alone_group *group_of(struct kith_alone *a, const struct kith_member *m)
 {
 	return m->addrs[0].port == a->port ? &a->on_port : &a->others;
@@ -64,7 +70,7 @@ void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 		return;
 	}
 	if (is_lost(&old->member) || old->member.status == KITH_STATUS_LEFT ||
-	    old->tenure.is_replaced)
+	    old->tenure.is_replaced || !is_worth_remembering(&e->member))
 		return;
 	/* A peer's report shows contact, unless only other ports answer. After a cut, it may be
 	 * about that cut. */
@@ -80,7 +86,7 @@ void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e)
 {
 	struct kith_alone_group *g = group_of(a, &e->member);
 
-	if (!is_lost(&e->member) || e->member.since <= g->contact_at - KITH_SECOND)
+	if (!is_worth_remembering(&e->member) || e->member.since <= g->contact_at - KITH_SECOND)
 		return;
 	kith_list_append(&g->remembered, &e->alone.link);
 	g->doubted_at = kith_us_min(g->doubted_at, e->member.since);

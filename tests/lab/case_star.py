@@ -117,8 +117,9 @@ def answers(lab):
             "/v1/query/any/execute", "/kith/v1/services", "/kith/v1/prometheus/services")}
         check_none(f"{selection} answers name exactly the reachable instances",
                    [(way, answer) for way, answer in found.items() if hosts_in(answer) != OFFICE_SEES])
-    check("no check is critical",
-          json.loads(output(begin_get(branch, "/v1/health/state/critical"))) == [])
+    critical = json.loads(output(begin_get(branch, "/v1/health/state/critical")))
+    check("the lack of a path makes no check critical", [c["ServiceID"] for c in critical] == ["far"],
+          critical)
     present = re.findall(r'^kith_services{state="(?!absent).*} (\d+)',
                          output(begin_get(branch, "/metrics")), re.M)
     check("the metrics count all instances as present", sum(map(int, present)) == 6, present)

@@ -84,7 +84,7 @@ enum kith_color kith_status_color(const char *status)
 		return KITH_COLOR_GOOD;
 	if (strcmp(status, "failed") == 0)
 		return KITH_COLOR_BAD;
-	return strcmp(status, "left") == 0 ? KITH_COLOR_DIM : KITH_COLOR_WARN;
+	return strcmp(status, "left") == 0 || strcmp(status, "asleep") == 0 ? KITH_COLOR_DIM : KITH_COLOR_WARN;
 }
 
 void kith_table_init(struct kith_table *t, const char *const *heads)

@@ -44,8 +44,9 @@ static void set_known(const struct kith_app *s, struct kith_fleet_row *row,
 {
 	const enum kith_absence absence = kith_absence_of(s, m);
 
-	if (is_asked(m))
-		set_unanswered(row, "silent", KITH_FLEET_SILENT);
+	if (is_asked(m)) /* a sleeper is silent for some seconds before it is declared failed */
+		set_unanswered(row, "silent",
+			       kith_member_may_sleep(m) ? KITH_FLEET_EXCUSED : KITH_FLEET_SILENT);
 	else if (m->status == KITH_STATUS_RESTARTING)
 		set_unanswered(row, "restarting", KITH_FLEET_EXCUSED);
 	else if (m->status == KITH_STATUS_LEFT || absence == KITH_ABSENCE_DEPARTED)

@@ -37,6 +37,9 @@ static void add_cause(struct kith_condition *s, const struct kith_problem *p, vo
 	snprintf(c->message, sizeof(c->message), "%s", p->message);
 	snprintf(c->hint, sizeof(c->hint), "%s", p->hint);
 	kith_problem_count(s, p, &v->shared);
+	if (kith_problem_is_member_fault(
+		    p->id)) /* the branches of other sites report it as a note */
+		v->shared.notes[p->id]++;
 }
 
 /* Finds the keys of the majority, if there is one, by Boyer and Moore's vote. */
@@ -174,7 +177,7 @@ void kith_fleet_judge(struct kith_app *s, struct kith_survey *v)
 {
 	struct kith_condition condition;
 
-	kith_condition_look(&condition, s);
+	kith_condition_look_at_all_sites(&condition, s);
 	kith_problems(&condition, add_cause, v);
 	add_key_causes(&condition, v);
 	for (struct kith_fleet_row *row = v->rows; row < v->rows + v->count; row++) {

@@ -64,6 +64,8 @@ static void write_counts(struct kith_request *r, const struct kith_condition *s)
 	kith_write_key_u64(w, "suspect", s->view.suspect);
 	kith_write_key_u64(w, "failed", s->view.failed);
 	kith_write_key_u64(w, "left", s->view.left);
+	if (s->absent[KITH_ABSENCE_ASLEEP] > 0)
+		kith_write_key_u64(w, "asleep", s->absent[KITH_ABSENCE_ASLEEP]);
 	kith_write_end(w);
 }
 

@@ -4,6 +4,7 @@
 #include "directory/grade.h"
 #include "directory/signers.h"
 #include "query/state/diagnosis.h"
+#include "query/state/reach.h"
 
 /* Peers see a host's drain only in its services, so a host without services is never drained. */
 static bool is_drained(const struct kith_directory *d, const struct kith_mid *mid)
@@ -24,10 +25,15 @@ bool kith_absence_is_announced(const struct kith_app *s, const struct kith_membe
 	       kith_diagnosis_is_stop(kith_diagnose(s, m));
 }
 
+bool kith_member_is_transient(const struct kith_node *node, const struct kith_member *m)
+{
+	return m->absence_mode == KITH_ABSENCE_MODE_AUTO && kith_signer_is_ticket(node, m->issuer);
+}
+
 static bool has_departed(const struct kith_app *s, const struct kith_member *m)
 {
 	return m->status == KITH_STATUS_FAILED && m->shutdown &&
-	       kith_signer_is_ticket(s->host.node, m->issuer);
+	       kith_member_is_transient(s->host.node, m);
 }
 
 enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m)
@@ -38,6 +44,8 @@ enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_me
 		return KITH_ABSENCE_DEPARTED;
 	if (kith_directory_has_successor(s->host.directory, &m->mid))
 		return KITH_ABSENCE_REPLACED;
+	if (kith_member_may_sleep(m))
+		return KITH_ABSENCE_ASLEEP;
 	if (!kith_absence_is_announced(s, m))
 		return KITH_ABSENCE_FAILED;
 	return m->shutdown || is_drained(s->host.directory, &m->mid) ? KITH_ABSENCE_OFFLINE
@@ -61,13 +69,20 @@ bool kith_absence_is_old_news(const struct kith_app *s, const struct kith_event 
 
 bool kith_absence_ends(const struct kith_app *s, const struct kith_offer *o)
 {
-	return kith_offer_reason(o) == KITH_REASON_LEFT || has_departed(s, o->member);
+	return kith_offer_reason(o) == KITH_REASON_LEFT || has_departed(s, o->member) ||
+	       (o->member->status == KITH_STATUS_FAILED && kith_member_may_sleep(o->member));
+}
+
+bool kith_absence_is_elsewhere(const struct kith_app *s, const struct kith_offer *o)
+{
+	return kith_offer_cause(o) == KITH_REASON_UNREACHABLE ||
+	       (kith_offer_is_unreachable(o) && kith_reach_is_other_site(s->host.node, o->member));
 }
 
 const char *kith_absence_word(enum kith_absence absence)
 {
-	static const char *const words[KITH_ABSENCE_COUNT] = {"",	 "failed",   "overdue",
-							      "offline", "replaced", "departed"};
+	static const char *const words[KITH_ABSENCE_COUNT] = {
+		"", "failed", "overdue", "offline", "replaced", "departed", "offline"};
 
 	return words[absence];
 }

@@ -13,17 +13,28 @@ enum kith_absence {
 	KITH_ABSENCE_NONE,     /* the member has not failed */
 	KITH_ABSENCE_FAILED,   /* a fault: it announced nothing */
 	KITH_ABSENCE_OVERDUE,  /* a fault: it announced a restart, and was not drained */
-	KITH_ABSENCE_OFFLINE,  /* an admitted host shut down, or a drained host stopped kithd */
+	KITH_ABSENCE_OFFLINE,  /* a lasting host shut down, or a drained host stopped kithd */
 	KITH_ABSENCE_REPLACED, /* a newer member holds its name */
-	KITH_ABSENCE_DEPARTED, /* a host of a ticket or a pool shut down */
+	KITH_ABSENCE_DEPARTED, /* a transient host shut down */
+	KITH_ABSENCE_ASLEEP,   /* it declared that it may sleep; programs see it as offline */
 	KITH_ABSENCE_COUNT
 };
 
+static inline bool kith_member_may_sleep(const struct kith_member *m)
+{
+	return m->absence_mode == KITH_ABSENCE_MODE_SLEEP;
+}
+
+/* Returns whether m came by a ticket or a pool, and has not declared that it is here to stay. */
+bool kith_member_is_transient(const struct kith_node *node, const struct kith_member *m);
 /* Reads the directory, which the caller keeps current. */
 enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m);
-/* Returns whether the instance's host has left or departed, so that the instance is gone on
- * purpose. */
+/* Returns whether the instance's host has left, has departed or sleeps, so that the instance is
+ * gone on purpose. */
 bool kith_absence_ends(const struct kith_app *s, const struct kith_offer *o);
+/* Returns whether this host does not miss an unusable instance of a partial mesh: the instance only
+ * lacks a path from here, or this host is a branch and the instance is at another site. */
+bool kith_absence_is_elsewhere(const struct kith_app *s, const struct kith_offer *o);
 const char *kith_absence_word(enum kith_absence absence);
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);

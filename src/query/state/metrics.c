@@ -8,14 +8,15 @@
 #include "query/codec/when.h"
 #include "query/state/members.h"
 #include "query/state/problems.h"
-#include "query/state/reach.h"
 
 #include <string.h>
 
 /* One value each. Columns: name without "kith_", meaning, where it comes from. */
 #define METRICS(X) \
 	X(members_quarantined, "members in quarantine", m->state.view.quarantined) \
-	X(members_offline, "failed members that announced a stop or a shutdown", m->state.announced) \
+	X(members_offline, "failed members that announced a stop, a shutdown or sleep", \
+	  m->state.announced) \
+	X(members_asleep, "offline members that declared sleep", m->state.absent[KITH_ABSENCE_ASLEEP]) \
 	X(members_replaced, "crashed members whose name a newer member has taken", \
 	  m->state.view.failed - m->state.absent[KITH_ABSENCE_FAILED] - m->state.announced) \
 	X(members_not_restarted, "offline members that announced a restart, not a shutdown", \
@@ -24,7 +25,7 @@
 	  kith_directory_displaced(m->s->host.directory, NULL)) \
 	X(members_max, "capacity of the member table", m->state.view.max_members) \
 	X(isolated, "1 while more than a third of the members failed recently: this host may be cut off", \
-	  m->state.view.isolated) \
+	  m->state.is_isolated) \
 	X(joined, "1 once this host has synchronised with the cluster", m->state.view.joined) \
 	X(ready, "1 once this host knows enough to answer for the cluster", \
 	  kith_is_ready(m->s->host.directory)) \
@@ -36,6 +37,7 @@
 	  m->state.self.certificate_not_after) \
 	X(joined_by_ticket, "1 if a ticket or a pool signed the certificate of this host", \
 	  kith_signer_is_known_ticket(m->s->host.node, m->state.self.issuer)) \
+	X(may_sleep, "1 if node.absence of this host is sleep", kith_member_may_sleep(&m->state.self)) \
 	X(renewals_overdue, "live members whose renewal is late or not stored", m->state.expiries.overdue) \
 	X(members_expired, "running members dropped in the last hour for an expired certificate", \
 	  m->state.expiries.dropped) \
@@ -398,9 +400,10 @@ static void members(struct scrape *m, const char *name)
 
 static void members_absent(struct scrape *m, const char *name)
 {
-	for (enum kith_absence a = KITH_ABSENCE_FAILED; a < KITH_ABSENCE_COUNT; a++)
+	for (enum kith_absence a = KITH_ABSENCE_FAILED; a < KITH_ABSENCE_ASLEEP; a++)
 		sample(m, name, &(struct label){"reason", kith_bytes_of(kith_absence_word(a))}, 1,
-		       m->state.absent[a]);
+		       m->state.absent[a] +
+			       (a == KITH_ABSENCE_OFFLINE ? m->state.absent[KITH_ABSENCE_ASLEEP] : 0));
 }
 
 const char *kith_metrics_service_state(const struct kith_offer *o)
@@ -433,12 +436,13 @@ static void branch_instances_of(struct scrape *m, const char *name, const struct
 	for (uint32_t i = 0; i < range->count; i++) {
 		const struct kith_offer *o = kith_range_offer(range, i);
 
-		if (kith_offer_has_remote_fault(o))
+		if (kith_offer_has_remote_fault(o) && !kith_member_may_sleep(o->member))
 			counts[o->service.maintenance ? DRAINED : (int)o->service.health]++;
 	}
 	for (int state = 0; state < STATES; state++) {
-		const char *word =
-			state == DRAINED ? "drained" : kith_service_health_name((enum kith_service_health)state);
+		const char *word = state == DRAINED
+					   ? "drained"
+					   : kith_service_health_name((enum kith_service_health)state);
 		const struct label labels[] = {{"service", kith_range_offer(range, 0)->service.name},
 					       {"state", kith_bytes_of(word)}};
 
@@ -449,7 +453,7 @@ static void branch_instances_of(struct scrape *m, const char *name, const struct
 
 static void branch_instances(struct scrape *m, const char *name)
 {
-	if (!kith_reach_is_hub(m->s->host.node))
+	if (!kith_node_is_hub(m->s->host.node, NULL))
 		return;
 	for (struct kith_offer_range range = {0}; kith_directory_next_name(m->s->host.directory, &range);)
 		branch_instances_of(m, name, &range);

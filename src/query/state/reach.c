@@ -27,12 +27,10 @@ const char *kith_reach_target_word(const struct kith_node *node, const struct ki
 	return kith_node_reach(node, &m->mid) == KITH_REACH_DIRECT ? "direct" : "none";
 }
 
-bool kith_reach_is_hub(const struct kith_node *node)
+bool kith_reach_is_other_site(const struct kith_node *node, const struct kith_member *m)
 {
-	struct kith_member self;
-
-	kith_node_self(node, &self);
-	return kith_node_mesh(node) == KITH_MESH_PARTIAL && kith_reach_is_required(node, &self);
+	return kith_node_reach(node, &m->mid) != KITH_REACH_DIRECT &&
+	       !kith_node_is_hub(node, NULL) && !kith_node_is_hub(node, &m->mid);
 }
 
 bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m)

@@ -12,8 +12,8 @@
 const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m);
 /* The same for a Prometheus target, which a failed member remains. NULL only in a full mesh. */
 const char *kith_reach_target_word(const struct kith_node *node, const struct kith_member *m);
-/* Returns whether this host is a hub of a partial mesh. */
-bool kith_reach_is_hub(const struct kith_node *node);
+/* Returns whether this host is a branch, and m is a branch that it has not reached. */
+bool kith_reach_is_other_site(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether this host must reach m directly. In a partial mesh, that holds only for seeds. */
 bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether m is the only live hub that this host of a partial mesh can use. */

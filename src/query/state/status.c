@@ -34,7 +34,7 @@ static enum kith_call_state verdict(const struct kith_condition *s, const struct
 		return KITH_CALL_STATE_STARTING;
 	if (s->app->is_leaving || s->self.status == KITH_STATUS_LEFT)
 		return KITH_CALL_STATE_LEAVING;
-	if (s->view.isolated)
+	if (s->is_isolated)
 		return KITH_CALL_STATE_ISOLATED;
 	if (tally->count > 0)
 		return KITH_CALL_STATE_DEGRADED;
@@ -59,7 +59,7 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 		[KITH_CALL_STATE_ALONE] = "no other member is known",
 		[KITH_CALL_STATE_HEALTHY] = "",
 	};
-	const uint32_t failed = s->absent[KITH_ABSENCE_FAILED] + s->absent[KITH_ABSENCE_OVERDUE];
+	const uint32_t failed = s->failed_here + s->overdue_here;
 
 	if (kith_expiry_is_refused(s->app, s->self.certificate_not_after) &&
 	    !s->view.clock_differs &&
@@ -74,7 +74,7 @@ static void message(struct kith_text *t, const struct kith_condition *s, const s
 	} else if (failed > 0) {
 		kith_text_u64(t, failed);
 		kith_text_str(t, failed == 1 ? " member failed" : " members failed");
-		kith_text_str(t, s->absent[KITH_ABSENCE_FAILED] == 0 ? " to restart" : "");
+		kith_text_str(t, s->failed_here == 0 ? " to restart" : "");
 	} else {
 		kith_text_str(t, tally->first);
 	}

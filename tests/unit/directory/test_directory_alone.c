@@ -89,6 +89,14 @@ static void only_instances_that_were_usable_are_kept(void **state)
 	assert_true(is_reported());
 }
 
+static void the_instance_of_a_sleeper_is_not_kept(void **state)
+{
+	(void)state;
+	w.rpc.node->members[1].absence_mode = KITH_ABSENCE_MODE_SLEEP;
+	set_status(REMOTE, KITH_STATUS_FAILED);
+	expect(REMOTE & ~(1U << 1), true);
+}
+
 static void an_answer_is_kept_before_the_host_knows_that_it_is_alone(void **state)
 {
 	(void)state;
@@ -272,6 +280,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(only_instances_that_were_usable_are_kept),
+		TEST(the_instance_of_a_sleeper_is_not_kept),
 		TEST(an_answer_is_kept_before_the_host_knows_that_it_is_alone),
 		TEST(unanswered_probes_show_a_cut_before_all_members_fail),
 		TEST(members_have_time_to_return),
