@@ -35,8 +35,10 @@ static void cell(struct kith_buf *out, const char *text)
 /* In the columns of the table in page.html; page.js writes them anew. */
 static void row(struct kith_buf *out, const struct kith_app *app, const struct kith_member *m)
 {
-	const char *state = m->status == KITH_STATUS_FAILED ? kith_absence_word(kith_absence_of(app, m))
-							    : kith_status_name(m->status);
+	const enum kith_absence absence = kith_absence_of(app, m);
+	const char *state = absence == KITH_ABSENCE_NONE     ? kith_status_name(m->status)
+			    : absence == KITH_ABSENCE_ASLEEP ? "asleep"
+							     : kith_absence_word(absence);
 	char addr[KITH_ADDR_TEXT_MAX];
 
 	kith_buf_add(out, "<tr>", 4);

@@ -11,7 +11,7 @@ const LOOKS = {
 	alone: "wait", leaving: "wait", degraded: "warn", suspect: "warn", warning: "warn", isolated: "bad",
 	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", silent: "bad",
 	left: "off", drained: "off", absent: "off", overdue: "bad", offline: "off", replaced: "off", departed: "off",
-	unreachable: "off", unknown: "wait",
+	unreachable: "off", asleep: "off", unknown: "wait",
 };
 const PATHS = {pending: "testing", nat: "behind NAT", relayed: "via relay", none: "no hub"};
 const REASONS = {
@@ -19,7 +19,7 @@ const REASONS = {
 	unconfirmed: "the host is reported as failed", silent: "the host does not answer probes",
 	ejected: "ejected after failed requests", quarantined: "the host failed too often",
 	departed: "the host shut down", offline: "the host announced its stop", replaced: "the host was replaced",
-	unreachable: "no direct path from here",
+	unreachable: "no direct path from here", asleep: "the host is asleep",
 };
 const by = id => document.getElementById(id);
 let chosen = null; /* name of the member that is looked at, and from; null: this host */
@@ -92,10 +92,14 @@ const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
 const part = (n, all, one) => `${n.toLocaleString("en")} of ${count(all, one)}`;
 const some = (all, n) => all.length > n ? [...all.slice(0, n), `and ${all.length - n} more`] : all;
-const state = m => m.quarantined_ms ? "quarantined" : m.reach === "none" ? "unknown" : m.absence || m.state;
+const absence = m => m.absence === "offline" && m.absence_mode === "sleep" ? "asleep" : m.absence;
+const state = m => m.quarantined_ms ? "quarantined" : m.reach === "none" ? "unknown" : absence(m) || m.state;
 const path = m => [m.rtt_us !== null && trip(m.rtt_us), PATHS[m.reach]].filter(t => t).join(", ");
+/* A fault in a branch matters more than the lack of a path to it. */
+const cause = s => s.reason !== "unreachable" ? s.reason : s.maintenance ? "drained"
+	: s.health === "critical" ? s.health : s.reason;
 const stateOf = s => s.usable ? s.health
-	: ["failed", "left", "unconfirmed", "quarantined"].includes(s.reason) ? "absent" : s.reason;
+	: ["failed", "left", "unconfirmed", "quarantined"].includes(s.reason) ? "absent" : cause(s);
 
 /* --- the map --------------------------------------------------------------------------------- */
 /*
@@ -263,9 +267,10 @@ function drawMap(members, origin) {
 const problem = p => make("li", {class: p.note ? "wait" : "warn"},
 	(p.member ? p.member + ": " : "") + p.message, " ", ...p.hint ? [make("kbd", {}, p.hint)] : []);
 
-const excused = c => c.retired + (c.unreachable || 0);
+const elsewhere = c => c.elsewhere || 0;
+const excused = c => c.retired + elsewhere(c);
 const share = c => excused(c) === c.instances ? "absent"
-	: c.usable + excused(c) === c.instances ? "passing" : c.usable ? "warning" : "critical";
+	: c.usable + excused(c) === c.instances ? "passing" : c.usable + elsewhere(c) ? "warning" : "critical";
 
 /* Returns the worst first. A service that fails open counts critical instances as usable, but has lost all. */
 async function askLost(counts) {
@@ -280,15 +285,15 @@ async function askLost(counts) {
 /* Lists the worst services, each with its hosts by cause. */
 async function drawLost(lost) {
 	const {members} = lost.length === 0 ? {members: []} : await ask("members", {limit: LIMIT, filter: "state=failed"});
-	const absences = new Map(members.map(m => [m.id, REASONS[m.absence]]));
+	const absences = new Map(members.map(m => [m.id, REASONS[absence(m)]]));
 	const worst = await Promise.all(lost.slice(0, LOST).map(async c => {
 		const {services} = await ask("services", {name: c.name, filter: "state!=passing state!=warning"});
-		const causes = groups(services.filter(s => !s.usable || c.failsOpen),
-			s => absences.get(s.node_id) || REASONS[s.reason] || s.reason + (s.note && ` (${s.note})`));
+		const causes = groups(services.filter(s => (!s.usable || c.failsOpen) && cause(s) !== "unreachable"),
+			s => absences.get(s.node_id) || REASONS[cause(s)] || cause(s) + (s.note && ` (${s.note})`));
 		return {c, lines: [c.failsOpen ? `${c.name}: no instance passes, so it fails open`
-			: `${c.name}: ${part(c.instances - c.usable, c.instances, "instance")} out`,
-			...some([...causes].map(([cause, its]) =>
-				`${some([...new Set(its.map(s => s.node))], CAUSES).join(", ")}: ${cause}`), CAUSES)]};
+			: `${c.name}: ${part(c.instances - c.usable - elsewhere(c), c.instances, "instance")} out`,
+			...some([...causes].map(([why, its]) =>
+				`${some([...new Set(its.map(s => s.node))], CAUSES).join(", ")}: ${why}`), CAUSES)]};
 	}));
 	list(by("lost"), worst, w => w.c.name, () => make("ul"), (ul, {c, lines}) => {
 		ul.className = LOOKS[share(c)];
@@ -297,15 +302,17 @@ async function drawLost(lost) {
 }
 
 /* An isolated host cannot tell what the services have lost, so its own state stays first. */
-function drawStatus(s, lost) {
-	const {alive} = s.members, {instances, unusable} = s.services || {};
+function drawStatus(s, lost, counts) {
+	const {alive, asleep} = s.members, {instances, unusable} = s.services || {};
 	const host = `${s.self.name} in ${s.cluster.name} is `, leads = lost.length > 0 && s.state !== "isolated";
 	const [subject, verdict, word] = !leads ? [host, s.state, s.state]
 		: [lost.length > 1 ? lost.length + " services have " : lost[0].name + " has ", "lost instances", share(lost[0])];
 	document.title = `${verdict} · ${s.cluster.name}`;
 	put(by("verdict"), subject + word, shape(word), subject, make("b", {class: LOOKS[word]}, verdict));
 	put(by("summary"), [leads && host + s.state, s.message, count(alive, "member") + " alive",
-		instances ? `${part(instances - unusable, instances, "instance")} usable` : ""].filter(t => t).join(" · "));
+		asleep && `${asleep.toLocaleString("en")} asleep`,
+		instances ? `${part(instances - unusable, instances, "instance")} usable${counts.some(elsewhere) ? " here" : ""}`
+			: ""].filter(t => t).join(" · "));
 	list(by("problems"), s.problems, p => p.code + p.member + p.message, problem);
 	put(by("seen"), `View from ${s.self.name}, kithd ${s.self.version}`);
 }
@@ -338,7 +345,9 @@ async function drawMember(s) {
 		Certificate: "until " + m.certificate_not_after.slice(0, 10)}, why);
 }
 
+const sleepers = new Set();
 function drawMembers({members, total}) {
+	members.forEach(m => m.absence_mode === "sleep" ? sleepers.add(m.name) : sleepers.delete(m.name));
 	put(by("count"), total > members.length ? `${members.length} of ${count(total, "member")}: filter to see others`
 		: count(total, "member"));
 	list(by("members"), members, m => m.id, m => {
@@ -373,7 +382,7 @@ async function drawServices(all) {
 		: count(total, "service"));
 	list(by("services"), counts, c => c.name, c => make("details", {},
 		make("summary", {}, make("b", {}, c.name), make("span")), make("p"), make("ul")), (details, c) => {
-		const text = `${c.usable} of ${c.instances} `;
+		const text = `${c.usable} of ${c.instances}${c.elsewhere ? `, ${c.elsewhere} elsewhere` : ""} `;
 		put(details.querySelector("span"), text, text, shape(share(c)));
 	});
 	for (const [name, details] of by("services").items)
@@ -381,15 +390,16 @@ async function drawServices(all) {
 			await drawInstances(details.lastChild, name);
 }
 
-const outcome = c => c.change === "removed" ? "" : ": " + [c.maintenance ? "drained" : c.health, c.reason,
-	c.breaker && "breaker " + c.breaker].filter(t => t).join(", ");
+const outcome = c => c.change === "removed" ? "" : ": " + [...new Set([c.maintenance ? "drained" : c.health,
+	c.reason, c.breaker && "breaker " + c.breaker])].filter(t => t).join(", ");
 
 let news = [];
 function drawChanges({changes}) {
 	news = [...changes.reverse(), ...news].slice(0, CHANGES);
 	by("news").hidden = news.length === 0;
 	list(by("changes"), news, c => c.index, c => make("li", {}, make("time", {}, clock(c.at)), " ",
-		c.kind === "member" ? `${c.node} ${c.cause}${c.by ? ", reported by " + c.by.name : ""}`
+		c.cause === "failed" && sleepers.has(c.node) ? c.node + " asleep"
+			: c.kind === "member" ? `${c.node} ${c.cause}${c.by ? ", reported by " + c.by.name : ""}`
 			: `${c.service} on ${c.node} ${c.change}${outcome(c)}`));
 }
 
@@ -469,7 +479,7 @@ async function look() {
 		chosen = null;
 	const services = status.sync.ready ? await ask("counts") : {counts: [], total: 0};
 	const lost = await askLost(services.counts);
-	drawStatus(status, lost);
+	drawStatus(status, lost, services.counts);
 	await drawLost(lost);
 	await drawServices(services);
 	const members = await askMembers();
