@@ -50,6 +50,7 @@ ci_scripts += \
 	%D%/credentials.py \
 	%D%/rotation.py \
 	%D%/hubs.py \
+	%D%/absence.py \
 	%D%/judge.py \
 	%D%/modes.sh \
 	%D%/lost_host.sh \
@@ -96,7 +97,7 @@ slow_scripts += \
 EXTRA_DIST += %D%/consul_client.py %D%/dns_tcp.py %D%/grpc_server.py \
 	%D%/effects.py %D%/long_rotation.py \
 	%D%/lib.sh %D%/lookups.py %D%/many.py %D%/page.py %D%/page_sites.py %D%/recipes.py \
-	%D%/long_alerts.py \
+	%D%/long_absence_mixed.py %D%/long_alerts.py \
 	%D%/long_renewal.py %D%/mock_ssh.py %D%/shifted.py %D%/shifted_clock.c
 EXTRA_DIST += %D%/definition_files.py %D%/forward_lib.py %D%/http_lib.py %D%/disk_client.c
 EXTRA_DIST += %D%/sse/read.go %D%/sse/read.js %D%/sse/read.py

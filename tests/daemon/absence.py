@@ -1,0 +1,126 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""node.absence in a full mesh: its sources, and what the other members make of it."""
+
+import os
+import signal
+import urllib.request
+from pathlib import Path
+
+from shifted import Clock, Host, check, found, run, until
+
+USAGE, BAD = 2, 78
+FAST = ("-o", "timing.profile=local", "-o", "timing.restart-grace=1s")
+os.umask(0o077)
+
+
+def first_host():
+    clock = Clock("all")
+    first = found(clock, "first")
+    first.clock = clock
+    first.http = first.listen.replace(":15", ":16")
+    first.start(options=(*FAST, "-o", "http.listen=" + first.http))
+    return first
+
+
+def add(first, name, text, *words):
+    host = Host(name, first.clock)
+    host.install(text, *words)
+    host.start(first, options=FAST)
+    until(lambda: first.sees(host))
+    return host
+
+
+def declares(first, host, mode, claim):
+    until(lambda: first.member(host.name).get("absence_mode") == mode)
+    check(claim, True)
+
+
+def get(host, path):
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    return opener.open(f"http://{host.http}{path}", timeout=30).read().decode()
+
+
+def sources():
+    first = first_host()
+    for verb in ("admit", "x"), ("ticket",):
+        said = first.kith(*verb, "--absence", "nap", code=USAGE).stderr
+        check(f"{verb[0]} refuses an unknown value",
+              "'nap' is unknown: use auto, failure or sleep" in said, said)
+    check("without the flag, a file has no such line", "absence" not in first.kith("admit", "plain").stdout)
+    check("and a member has no such key", "absence_mode" not in first.member("first"))
+    text = first.kith("admit", "ann", "--absence", "sleep").stdout
+    said = first.kith("join", "-", "--state", "x", stdin=text.replace("= sleep", "= sle"), code=BAD).stderr
+    check("join refuses a damaged line", "absence: not auto, failure or sleep" in said, said)
+
+    ann = add(first, "ann", text)
+    declares(first, ann, "sleep", "the identity file gives the default")
+    for value, mode in ("auto", None), ("failure", "failure"), (None, "sleep"):
+        Path("none.conf").write_text(f"[node]\nabsence = {value}\n" if value else "")
+        ann.kith("reload")
+        declares(first, ann, mode, f"a reload applies node.absence = {value or 'unset'}")
+
+    before = Path("ann/cluster.join").read_text()
+    first.kith("renew", "ann", "--days", "900")
+    first.kith("key", "rotate")
+    check("a renewal and a rotation keep the line",
+          before != (after := Path("ann/cluster.join").read_text()) and "# absence = sleep" in after)
+    ann.stop(signal.SIGTERM)
+    for days, force in ("1000", ()), ("1100", ("--force",)):
+        ann.install(first.kith("renew", "ann", "--file", "--days", days).stdout, *force)
+        check(f"and so does a file without it{', even by force' * len(force)}",
+              "# absence = sleep" in Path("ann/cluster.join").read_text())
+
+
+def tickets():
+    first = first_host()
+    shop = add(first, "shop", first.kith("ticket").stdout, "--name", "shop")
+    for days, (words, mode) in enumerate([(("--absence", "failure"), "failure"), ((), "failure"),
+                                          (("--absence", "auto"), None)], 1):
+        first.clock.set(days / 10000)  # the date of a ticket has whole seconds
+        shop.install(first.kith("ticket", "--ttl", f"{10 + days}d", *words).stdout)
+        declares(first, shop, mode, f"a running host takes a ticket with {' '.join(words) or 'no flag'}")
+
+
+def shutdowns():
+    first = first_host()
+    hosts = {mode: add(first, mode, first.kith("ticket", "--absence", mode).stdout, "--name", mode)
+             for mode in ("auto", "failure", "sleep")}
+    stopped = add(first, "stopped", first.kith("admit", "stopped", "--absence", "sleep").stdout)
+    stopped.kith("register", "preview:80")
+    first.kith("wait", "service preview>=1")
+    for host in hosts.values():
+        host.process.send_signal(signal.SIGPWR)
+        until(lambda: "daemon.shutdown" in host.log.read_text())
+    for host in *hosts.values(), stopped:
+        host.stop(signal.SIGTERM)
+    until(lambda: first.ask("status")["members"]["failed"] == 4)
+    absences = [first.member(name)["absence"] for name in (*hosts, "stopped")]
+    check("only an undeclared host of a ticket departs, and no sleeper is overdue",
+          absences == ["departed", "offline", "offline", "offline"], absences)
+    check("the status has only notes, and misses no service of a sleeper",
+          set(first.problems()) == {"members_departed", "member_offline", "members_asleep"},
+          first.problems())
+    metrics = get(first, "/metrics").splitlines()
+    check("no metric of an alert counts a sleeper",
+          {"kith_members_offline 4", "kith_members_asleep 2", "kith_members_not_restarted 0",
+           "kith_members_replaced 0", 'kith_members_absent{reason="overdue"} 0',
+           'kith_members_absent{reason="offline"} 3'} <= set(metrics))
+    check("a full mesh has no reach label", "reach" not in get(first, "/kith/v1/prometheus/members?port=1"))
+    check("the plain list keeps the state failed", "asleep" not in first.kith("-p", "members").stdout)
+    check("the page says asleep without its script", get(first, "/").count("<td>asleep") == 2)
+
+
+def embedded():
+    first = first_host()
+    app = Host("app", first.clock)
+    app.install(first.kith("admit", "app", "--absence", "sleep", "--seed", first.listen).stdout)
+    if app.embed():
+        declares(first, app, "sleep", "an embedded member follows its identity file")
+        path = Path("app/cluster.join")
+        Path("new.join").write_text(path.read_text().replace("= sleep", "= failure"))
+        Path("new.join").replace(path)
+        declares(first, app, "failure", "also while it runs")
+
+
+run(sources, tickets, shutdowns, embedded)
