@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The README's trial without root, with a Debian user's PATH, and each next step that kith prints there.
+"""The manual's trial without root, with a Debian user's PATH, and each next step that kith prints there.
 
 The programs are not on the PATH, as after the quick start, unless KITH_BINDIR names an installation.
 """
@@ -9,7 +9,6 @@ import os
 import re
 import subprocess
 from pathlib import Path
-from shutil import which
 
 import examples
 from harness import PATIENCE_S, Process, Skip, end_all, until
@@ -18,7 +17,7 @@ from lab import BUILD, check, run, scene
 SOURCE = Path(os.environ["top_srcdir"])
 INSTALLED = os.environ.get("KITH_BINDIR")
 KITH = "kith" if INSTALLED else str(Path(BUILD).resolve() / "kith")
-STEPS = [command for _, command in examples.displayed(SOURCE / "README.md", "Try it without root")]
+STEPS = [command for _, command in examples.displayed(SOURCE / "man/kith-quickstart.7", "WITHOUT ROOT")]
 
 
 class User:
@@ -63,7 +62,7 @@ def admit(laptop, box, command):
 
 
 def follow(lab, laptop, box):
-    init, start, register, dig, admission = STEPS
+    init, start, register, lookup, admission = STEPS
     check("a first command names the trial", "kithd --dev" in laptop.run(f"{KITH} members", 3))
     created = laptop.run(init.replace("kith", KITH, 1))
     if "export PATH" in created:
@@ -73,9 +72,9 @@ def follow(lab, laptop, box):
     daemon = laptop.spawn(start.split("&")[0])
     laptop.run(start.split("&")[1])
     undo = printed(laptop.run(register), "To undo")
-    check("DNS has the service", laptop.run(dig).strip() == lab.hosts[0].address())
+    check("DNS has the service", laptop.run(lookup).split()[-1] == lab.hosts[0].address())
     other = admit(laptop, box, admission)
-    check("and so has the second machine", box.run(dig) == laptop.run(dig))
+    check("and so has the second machine", box.run(lookup) == laptop.run(lookup))
     laptop.run(printed(created, "Once kithd runs"))
 
     rejoin = printed(box.run("kith leave"), "To rejoin")
@@ -101,10 +100,10 @@ def follow(lab, laptop, box):
 
 
 def trial(lab):
-    page = examples.displayed(SOURCE / "man/kith-quickstart.7", "WITHOUT ROOT")
-    check("the quick start has the README's commands", [command for _, command in page] == STEPS)
-    if not which("dig") or subprocess.run(["unshare", "--map-user=1000", "true"]).returncode != 0:
-        raise Skip("it needs dig and user namespaces")
+    readme = examples.displayed(SOURCE / "README.md", "A first cluster")
+    check("the README has the commands for one machine", [command for _, command in readme] == STEPS[:-1])
+    if subprocess.run(["unshare", "--map-user=1000", "true"]).returncode != 0:
+        raise Skip("it needs user namespaces")
     laptop, box = User(lab, lab.hosts[0], "laptop"), User(lab, lab.hosts[1], "box")
     box.login.append(f"XDG_RUNTIME_DIR={box.home}")  # as after a login under systemd
     try:
