@@ -91,8 +91,10 @@ for host in $hosts; do
 done
 for host in $hosts; do need "$host runs sshd" until_true on "$host" 'systemctl is-active ssh'; done
 
-steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-networks.7" 'LAPTOPS AND CLOUD HOSTS')
-eval "$steps"
+for section in 'LAPTOPS AND CLOUD HOSTS' 'OPERATING A PARTIAL MESH'; do
+	steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-networks.7" "$section")
+	eval "$steps"
+done
 
 timed "the laptops use the new hubs" both_use 3 4
 for host in cloud-1 cloud-2 ann; do halt $host KILL; done

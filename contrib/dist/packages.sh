@@ -31,6 +31,7 @@ ci="g++ cmake xz-utils mandoc python3-nacl python3-cryptography gnuplot-nox spin
 command -v node >/dev/null || ci="$ci nodejs"
 full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
 	$deb debootstrap lintian podman crun catatonit btrfs-progs iptables"
+full="$full nebula wireguard-go wireguard-tools"
 command -v javac >/dev/null || full="$full default-jdk-headless"
 full="$full libinih-dev libc-ares-dev" # for earlier releases
 command -v npm >/dev/null || full="$full npm" # which may well be here and not be Debian's

@@ -1,107 +1,52 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Runs the commands of kith-networks(7) as printed, each section in the network that it describes.
+"""Runs the commands of kith-networks(7) as printed, each section in the network that it describes."""
 
-A command must print the lines that the page shows, apart from times. The log has its real output.
-"""
-
-import contextlib
 import re
-from pathlib import Path
 
 import examples
-import terminal
-from agents import SOURCE
+from harness import Skip
 from internet import Computer, Internet
-from lab import BOUND_S, becomes_true, check, run, say, scene
+from lab import check, run, scene
+from networks_page import LAPTOPS, PAGE, display, reading
 
-PAGE = SOURCE / "man/kith-networks.7"
-LOOKUP = "dig |kith (members|services|status|ping)"  # repeated, because a reader types more slowly
-STATUS = {"kith ping rome": 1, "kith status": 1}
-ELSEWHERE = "A LAN WITH DHCP", "SEEDS FROM AN INVENTORY"  # contrib/check.d/seeds.sh runs these
-
-
-def steady(text):
-    """Returns the lines without the times, versions, column widths and choices that vary."""
-    text = re.sub(r"\b[\d.]+ ?(us|ms|s)\b|\d\d:\d\d:[\d.]+|(?<= )(\d\.\d+\.\d+|-)(?= )", "~", text)
-    return [" ".join(line.split()) for line in re.sub(r"via hq-\d", "via hq", text).splitlines()]
-
-
-def is_shown(printed, shown):
-    """In the page, "..." stands for the rest of a line, or for the remaining lines."""
-    pattern = re.escape("\n".join(steady(shown or "...")))
-    pattern = pattern.replace(re.escape(" ..."), " .*").replace(re.escape("..."), "(?s:.*)")
-    return re.fullmatch(pattern, "\n".join(steady(printed))) is not None
-
-
-class Reader:
-    """Has a shell on each host of a section."""
-
-    def __init__(self, section):
-        self.steps, self.shells = examples.transcript(PAGE, section), {}
-
-    def prepare(self, host, command):
-        status, output = self.shells[host].run(command)
-        assert status == 0, f"{host}: {command}\n{output.read_text()}"
-
-    def form(self, names, mesh="partial"):
-        """Creates the cluster that a section assumes. Its hubs come first."""
-        self.prepare(names[0], f"kith init prod --no-member --seed 10.0.0.1 --seed 10.0.0.2 --mesh {mesh}")
-        for name in names:
-            self.prepare(names[0], f"kith admit {name} --ssh root@{name}")
-
-    def type(self, host, command, shown):
-        printed = []
-
-        def agrees():
-            status, output = self.shells[host].run(command)
-            printed.append(output.read_text())
-            return status == STATUS.get(command, 0) and is_shown(printed[-1], shown)
-
-        patience_s = BOUND_S if re.match(LOOKUP, command) else 0
-        check(f"{host}: {command.splitlines()[0]}", becomes_true(agrees, patience_s, 0.3) is not None)
-        say(printed[-1])
-
-    def read(self, before=None):
-        """Types the remaining commands, or those before the first match of a pattern. Returns them."""
-        typed = []
-        while self.steps and not (before and re.match(before, self.steps[0][1])):
-            typed.append(self.steps.pop(0))
-            self.type(*typed[-1])
-        return typed
-
-
-@contextlib.contextmanager
-def reading(lab, section, places):
-    """`places` maps each host to its site and number. The number None means the site's router."""
-    reader, place = Reader(section), Path(lab.directory.name, "shells")
-    terminal.install(place)
-    try:
-        for host, (name, (site, number)) in zip(lab.hosts, places.items()):
-            host.name = name
-            if number is not None:
-                host.enter(site, number)
-            reader.shells[name] = terminal.Terminal(site if number is None else host, name, place)
-            reader.prepare(name, "mkdir /etc/kith/conf.d")  # as the package does
-        yield reader
-        assert not reader.steps
-    finally:
-        terminal.close_all(reader.shells.values())
+# contrib/check.d/seeds.sh runs the first two sections, and long_tunnels.py the third.
+ELSEWHERE = "A LAN WITH DHCP", "SEEDS FROM AN INVENTORY", "APPLICATIONS ACROSS NAT"
+CONTINUED = "OPERATING A PARTIAL MESH"  # the first story runs it too
 
 
 def laptops_and_cloud_hosts(lab):
     cloud = lab.net.cloud("10.0.0.", "192.0.2.")
     places = {**{f"cloud-{number}": (cloud, number) for number in range(1, 5)}, "admin": (cloud, 9),
               "ann": (lab.net.home("192.168.1."), 20), "bob": (lab.net.home("192.168.1."), 31)}
-    with reading(lab, "LAPTOPS AND CLOUD HOSTS", places) as reader:
-        for host, command, shown in reader.read(before="kith wait"):
-            if host == "ann":
-                reader.type("bob", command.replace("ann", "bob"), shown)
+    with reading(lab, LAPTOPS, places) as reader:
+        reader.read_for_both_laptops(before="kith wait")
+        reader.read()
+        reader.type("ann", "kith event stolen || echo refused", "...\nrefused")
+        reader.steps = examples.transcript(PAGE, CONTINUED)
         reader.read()
         for laptop in "ann", "bob":
             reader.type(laptop, "kith status -v | grep -o '192.0.2.[1-4]:5484' | sort -u",
                         "192.0.2.3:5484\n192.0.2.4:5484")
-            reader.type(laptop, "kith status --all", "healthy: 4 of 4 members are healthy\n...")
+        reader.type("cloud-3", "kith status --all", "healthy: 4 of 4 members are healthy\n...")
+
+
+def hub_keeps_its_pings_in(lab):
+    places = {"hub": (lab.net.routed("192.0.2."), 1), "ann": (lab.net.home("192.168.1."), 20),
+              "bob": (lab.net.home("192.168.1."), 31)}
+    with reading(lab, "DESCRIPTION", places) as reader:
+        hook = "table netdev t { chain c { type filter hook egress device lo priority 0; }; }"
+        if reader.shells["hub"].run(f"nft --check '{hook}'")[0] != 0:
+            raise Skip("nftables has no egress hook here")
+        rule = display("table netdev").replace("eth0", "kith0").replace(" drop", " counter drop")
+        reader.prepare("hub", f"nft -f - <<'EOF'\n{rule}EOF")
+        reader.prepare("hub", "kith init prod --no-member --mesh partial --seed 192.0.2.1")
+        for name in places:
+            reader.prepare("hub", f"kith admit {name} --ssh root@{name}")
+        reader.type("hub", "kith members | grep -c ' nat$'", "2")
+        reader.type("hub", "nft list ruleset | grep -c 'counter packets [1-9]'", "1")
+        reader.type("hub", "kith status --all", "healthy: 3 of 3 members are healthy\n...")
+        reader.type("hub", "kith status | sed -n '/send_failed/p'; echo end", "end")
 
 
 def hub_without_its_address(lab):
@@ -130,6 +75,27 @@ def hub_and_spoke(lab):
         reader.read()
 
 
+def a_fleet_of_branches(lab):
+    centre = lab.net.routed("10.0.0.")
+    shops = {f"shop-{number}": (lab.net.home("192.168.1."), 10) for number in (1, 2)}
+    places = {"hq-1": (centre, 1), "hq-2": (centre, 2), "admin": (centre, 9), **shops}
+    with reading(lab, "A FLEET OF BRANCHES", places) as reader:
+        reader.form(["hq-1", "hq-2"])
+        reader.prepare("admin", "mv ../hq-1/prod.* . && export KITH_VIA=root@hq-1")
+        reader.read(before="kith register")
+        for shop in shops:
+            reader.prepare(shop, "kith join ../admin/shop.join && systemctl start kithd && kith wait ready")
+        reader.read(before="kith revoke")
+        reader.type("shop-1", "kith dns printer.service", "...\n... A 192.168.1.50")
+        reader.type("shop-2", "kith services printer --all", "...\nunreachable printer shop-1 ...")
+        reader.read()
+        pool = """$(kith -p authority list | awk '$2 == "pool" { print $1 }')"""
+        reader.type("admin", f"kith revoke --ticket {pool}", "")
+        reader.type("hq-1", "kith status --all", "healthy: 3 of 3 members are healthy\n...")
+        reader.type("shop-1", "kith dns printer.service", "...\n... A 192.168.1.50")
+        reader.type("shop-1", "kith event stolen || echo refused", "...\nrefused")
+
+
 def a_dmz(lab):
     inner = lab.net.routed("10.0.0.")
     places = {"hq-1": (inner, 1), "hq-2": (inner, 2), "app": (inner, 3), "db": (inner, 4),
@@ -152,8 +118,9 @@ def an_existing_cluster(lab):
         reader.type("hq-2", "kith status --all", "")
 
 
-STORIES = [laptops_and_cloud_hosts, hub_without_its_address, hub_and_spoke, a_dmz, an_existing_cluster]
-for heading in set(re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M)).difference(ELSEWHERE):
+STORIES = [laptops_and_cloud_hosts, hub_keeps_its_pings_in, hub_without_its_address, hub_and_spoke,
+           a_fleet_of_branches, a_dmz, an_existing_cluster]
+for heading in set(re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M)) - {*ELSEWHERE, CONTINUED}:
     has_story = heading.lower().replace(" ", "_") in (story.__name__ for story in STORIES)
     assert has_story or not examples.transcript(PAGE, heading), f"{heading} has commands: add its story"
 run(*(scene([story], hosts=7, cluster=False, network=Internet, host=Computer) for story in STORIES))

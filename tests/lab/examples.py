@@ -43,8 +43,8 @@ def commands(mdoc):
 def _page_displays(page, section=None):
     text = page.read_text(encoding="utf-8")
     if section is not None:
-        heading = "\n## " if page.suffix == ".md" else "\n.Sh "
-        text = text.split(f"{heading}{section}\n")[1].split(heading)[0]
+        heading = "\n## " if page.suffix == ".md" else "\n.Sh " if section.isupper() else "\n.Ss "
+        text = text.split(f"{heading}{section}\n")[1].split(heading)[0].split("\n.Sh ")[0]
     if page.suffix == ".md":
         return [fenced or textwrap.dedent(indented)
                 for fenced, indented in re.findall(r"^```.*\n((?:.*\n)*?)```|((?:^    .*\n)+)", text, re.M)]
