@@ -140,7 +140,7 @@ SKIP = {
 STATUS = {"kith ping db-3": 1, "kith members state=failed$": 1}
 PAGE_STATUS = {("kith-troubleshooting.7", "kith status"): 1}
 # Commands that run until interrupted. They pass once they print their OUTPUT.
-ENDLESS = "kith watch|kith run|kith stats.*--every|kithd --dev|python3 <<"
+ENDLESS = "kith services --all .*--on-change|kith watch|kith run|kith stats.*--every|kithd --dev|python3 <<"
 # Commands that wait for the effect of the next command, which the reader types on another host.
 WAITS_FOR_NEXT = "kith wait 'member b failed'"
 OUTPUT = {
@@ -151,6 +151,8 @@ OUTPUT = {
     "curl .*/report/": '"reported"',
     "curl .*/failover/": '"entry":"pay"',
     "kith watch members": "db-3 +failed",
+    "kith services --all .*--on-change": "api is critical on web-1",
+    "kith pick --of web": ":8080",
     "kith run": "Serving HTTP",
     "kith stats drops": "replay",
     "kithd --dev": "(?s)(?=.*node.started).*production",
