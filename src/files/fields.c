@@ -163,6 +163,37 @@ const char *kith_field_seed(void *place, const char *value, bool continued)
 	return NULL;
 }
 
+static size_t skip_blanks(const char *text, size_t len, size_t at)
+{
+	while (at < len && (text[at] == ' ' || text[at] == '\t'))
+		at++;
+	return at;
+}
+
+bool kith_field_find_comment(const char *text, size_t len, const char *key, char *word, size_t cap)
+{
+	const size_t key_len = strlen(key);
+
+	memset(word, 0, cap);
+	for (size_t end = 0; end < len; end++) {
+		size_t at;
+
+		if (text[end] != '\n' && text[end] != '\r')
+			continue;
+		at = skip_blanks(text, len, end + 1);
+		if (len - at < key_len || memcmp(text + at, key, key_len) != 0)
+			continue;
+		at = skip_blanks(text, len, at + key_len);
+		if (at == len || text[at] != '=')
+			continue;
+		at = skip_blanks(text, len, at + 1);
+		for (size_t i = 0; i + 1 < cap && at + i < len && text[at + i] > ' '; i++)
+			word[i] = text[at + i];
+		return true;
+	}
+	return false;
+}
+
 void kith_field_print(struct kith_text *t, const char *key, const char *value)
 {
 	kith_text_str(t, key);

@@ -41,6 +41,10 @@ const char *kith_field_key(void *place, const char *value, bool continued);
 const char *kith_field_name(void *place, const char *value, bool continued);
 const char *kith_field_seed(void *place, const char *value, bool continued);
 
+/* Finds the comment "KEY = WORD" after the first line, where KEY begins with "# ". Older releases
+ * skip such a line. It may have the line ends and blanks of any other line. WORD is cut to fit. */
+bool kith_field_find_comment(const char *text, size_t len, const char *key, char *word, size_t cap);
+
 /* "KEY = VALUE" as a line. */
 void kith_field_print(struct kith_text *t, const char *key, const char *value);
 void kith_field_print_key(struct kith_text *t, const char *key, const uint8_t value[KITH_KEY_LEN]);
