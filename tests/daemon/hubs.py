@@ -101,10 +101,20 @@ def lone_hub():
     first, second, laptop = cluster("first", "second", "laptop", hubs=2)
     bring_up(first, second, laptop)
     until(lambda: not laptop.problems())
+    check("config show takes the mesh from the identity file",
+          laptop.kith("config", "show", "network.mesh").stdout == "network.mesh\tpartial\n")
     second.kith("leave")
     until(lambda: "hub_alone" in laptop.problems())
     note = laptop.problems()["hub_alone"]
     check("a note names the last hub", note["note"] and "first is the only hub" in note["message"], note)
+    said = first.kith("authority", "seeds", first.listen, Host("typo", Clock("all")).listen)
+    check("a list with a wrong second hub gets a warning", "Only one hub runs" in said.stdout + said.stderr, said)
+
+
+def unconnected_hub():
+    new, _ = cluster("new", "laptop")
+    bring_up(new)
+    check("a hub that has met nobody lets no former hub stop", not sign(new, new.listen)["former_hubs_may_stop"])
 
 
 def signers():
@@ -157,6 +167,7 @@ def adoption():
     check("without the flag no file has a list", not Path("hub/hubs").exists() and
           "partial-mesh" not in Path("prod.authority").read_text() + Path("hub/cluster.join").read_text())
     done = hub.kith("authority", "seeds", "--mesh", "partial", "-s", hub.env["KITH_SOCKET"], code=REFUSED)
+    hub.kith("authority", "seeds", "--mesh", "partial", code=REFUSED)
     check("a full mesh takes no list", not filed("prod.authority", "partial-mesh"), done)
     hub.stop(signal.SIGTERM)
     hub.start(options=PARTIAL)
@@ -187,11 +198,14 @@ def mistakes():
     text = host.kith("admit", "a").stdout
     done = host.kith("join", "-", "--state", "a", stdin=text.replace("mesh = A", "mesh = "), code=BAD)
     check("a damaged list is refused", "partial-mesh" in done.stderr, done)
+    for name, old, new in ("indented", "\n", "\n  "), ("cr", "\n", "\r"), ("tight", " = ", "="):
+        host.kith("join", "-", "--state", name, stdin=text.replace(old, new))
+        check(f"the {name} form keeps the list", filed(name + "/cluster.join", "# partial-mesh"))
     host.install(text)
     check("a list needs no kithd", sign(host, "hub.example.net", "192.0.2.2")["published"] is False)
 
-    def try_name(name):
-        return subprocess.run([BUILD / "kithd", "-c", "none.conf", "--state", "a", "--check", "-o",
+    def try_name(name, mode="--check"):
+        return subprocess.run([BUILD / "kithd", "-c", "none.conf", "--state", "a", mode, "-o",
                                "network.advertise=" + name, "-o", "network.listen=" + host.listen,
                                "-o", "dns.listen=", "--socket", os.path.abspath("a.sock")],
                               text=True, capture_output=True, check=False)
@@ -200,6 +214,7 @@ def mistakes():
     check("a host may advertise the name of a seed", done.returncode == 0, done)
     done = try_name("other.example.net")
     check("but no other name", done.returncode == BAD and "not the name of a seed" in done.stderr, done)
+    check("a draft gets a warning", "name of a seed" in try_name("br.lan", "--check=draft").stderr)
 
 
 def older_member():
@@ -218,4 +233,4 @@ def older_member():
     check("a downgraded member keeps the new hubs", until(lambda: dials(laptop, new) and new.sees(laptop)))
 
 
-run(replacement, lone_hub, signers, adoption, mistakes, *[older_member] * ("OLD_KITHD" in os.environ))
+run(replacement, lone_hub, unconnected_hub, signers, adoption, mistakes, *[older_member] * ("OLD_KITHD" in os.environ))

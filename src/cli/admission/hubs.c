@@ -62,6 +62,7 @@ static enum kith_exit find_cluster(struct kith_hub_change *x)
 	if (ask(x, NULL) == KITH_EXIT_YES && is_reported(x, "is_partial"))
 		return KITH_EXIT_YES;
 	memset(&c->failure, 0, sizeof(c->failure));
+	x->is_named |= x->view.file->hubs.len == 0; /* a first list would split the kinds of mesh */
 	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
 			     "first follow AN EXISTING CLUSTER in kith-networks(7)",
 			     "kithd runs a full mesh, or a release without signed hubs");
@@ -205,9 +206,22 @@ static uint64_t count_lagging(const struct kith_hub_change *x)
 	return count_of(x, "waiting") + count_of(x, "absent") + count_of(x, "unable");
 }
 
+/* A new hub that has met nobody cannot know who still depends on the former hubs. */
+static bool is_alone(const struct kith_hub_change *x)
+{
+	return count_of(x, "following") + count_lagging(x) <= 1;
+}
+
 static bool may_stop_former(const struct kith_hub_change *x)
 {
-	return x->is_published && count_lagging(x) == 0 && !is_reported(x, "may_be_cut_off");
+	return x->is_published && count_lagging(x) == 0 && !is_alone(x) &&
+	       !is_reported(x, "may_be_cut_off");
+}
+
+static bool lacks_second_hub(const struct kith_hub_change *x)
+{
+	return x->view.file->seed_count > 1 &&
+	       kith_reply_uint(x->progress.root, "running_hubs", 0) == 1;
 }
 
 static void report(struct kith_cli *c, struct kith_hub_change *x)
@@ -227,20 +241,29 @@ static void report(struct kith_cli *c, struct kith_hub_change *x)
 		kith_cli_say(c, "None of these hubs answers yet. Admit them, or correct the list.");
 	if (is_reported(x, "may_be_cut_off"))
 		kith_cli_say(c, "This kithd may be cut off, so it may not list all members.");
-	kith_cli_say(
-		c, may_stop_former(x)
-			   ? "The former hubs may stop now."
-			   : "Keep a former hub until kith status no longer reports hubs_differ.");
+	if (may_stop_former(x) && lacks_second_hub(x))
+		kith_cli_say(
+			c,
+			"Only one hub runs at these addresses. Check the others in kith status.");
+	if (may_stop_former(x))
+		kith_cli_say(c, "The former hubs may stop now.");
+	else if (is_alone(x))
+		kith_cli_say(c,
+			     "This kithd knows no other member. If there are others, repeat this\n"
+			     "command with --via root@FORMER_HUB.");
+	else
+		kith_cli_say(c,
+			     "Keep a former hub until kith status no longer reports hubs_differ.");
 }
 
 enum kith_exit kith_hub_change_publish(struct kith_cli *c, struct kith_hub_change *x,
 				       const struct kith_hub_list *list)
 {
 	if (!x->has_kithd) {
-		kith_cli_say(
-			c,
-			"No kithd has these hubs yet. The members learn them from the next host\n"
-			"that you admit, or when you repeat this command with --via root@HUB.");
+		kith_cli_say(c, "No kithd has these hubs yet. Repeat this command with --via "
+				"root@FORMER_HUB.\n"
+				"If one of these hubs is a member already, admitting a host "
+				"spreads them too.");
 		return KITH_EXIT_YES;
 	}
 	if (ask(x, list) != KITH_EXIT_YES) {

@@ -20,7 +20,7 @@ struct kith_hub_change {
 	struct kith_ssh ssh;
 	struct kith_signer view;
 	struct kith_reply progress; /* the last answer to kith.hubs */
-	bool is_named;		    /* --via or --socket has chosen the kithd, so it must answer */
+	bool is_named;		    /* the kithd must take the list, as with --via or --socket */
 	bool has_kithd;		    /* a kithd of this cluster, with a partial mesh, has answered */
 	bool is_published;
 	bool is_signer; /* the file may sign hubs */

@@ -26,6 +26,17 @@ static void write_group(struct kith_request *r, enum kith_hubs_group group)
 	kith_write_end(&r->w);
 }
 
+static uint32_t count_running_hubs(const struct kith_node *node)
+{
+	struct kith_member m;
+	uint32_t count = 0;
+
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
+		count += kith_node_is_hub(node, &m.mid) &&
+			 (m.status == KITH_STATUS_ALIVE || m.status == KITH_STATUS_SUSPECT);
+	return count;
+}
+
 static void refuse(struct kith_request *r, int error)
 {
 	const char *message = kith_strerror(error), *hint = NULL;
@@ -68,6 +79,7 @@ void kith_native_hubs(struct kith_request *r)
 	kith_write_key_bool(&r->w, "is_proven",
 			    kith_node_hubs_of(node, &self.mid) == KITH_HUBS_FOLLOWED);
 	kith_write_key_bool(&r->w, "may_be_cut_off", view.isolated || !view.joined);
+	kith_write_key_u64(&r->w, "running_hubs", count_running_hubs(node));
 	for (enum kith_hubs_group group = 0; group < KITH_HUBS_GROUP_COUNT; group++)
 		write_group(r, group);
 	kith_reply_end(r);

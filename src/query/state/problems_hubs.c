@@ -115,19 +115,33 @@ static bool lacks_own_seed(const struct kith_condition *s, struct kith_addr *own
 	return has_seed;
 }
 
+/* Only a dial that has led back proves it, because other hosts may share the outer address. */
+static bool has_dialled_itself(const struct kith_node *node, const struct kith_addr *addr)
+{
+	struct kith_seed seed;
+
+	for (uint32_t cursor = 0; kith_node_seeds(node, &cursor, &seed);)
+		if (kith_addr_eq(&seed.addr, addr))
+			return seed.tried && seed.result == KITH_SEED_SELF;
+	return false;
+}
+
 /* A cloud host often knows only its private address, and datagrams go to advertised addresses. */
 bool kith_problem_of_own_seed(struct kith_condition *s)
 {
 	char addr[KITH_ADDR_TEXT_MAX], advertised[KITH_ADDR_TEXT_MAX], hint[HINT_TEXT];
 	struct kith_addr own;
+	bool is_sure;
 
 	if (!lacks_own_seed(s, &own) || own.family == 0)
 		return false;
+	is_sure = has_dialled_itself(s->app->host.node, &own);
 	kith_addr_print(&own, addr, sizeof(addr));
-	snprintf(hint, sizeof(hint), "on this host, set network.advertise = %s and restart kithd",
-		 addr);
-	kith_problem(s, KITH_PROBLEM(SEED_UNADVERTISED, .hint = hint),
-		     "this host is the seed at %s, but advertises %s, so it cannot be a hub", addr,
+	snprintf(hint, sizeof(hint), "%s, set network.advertise = %s and restart kithd",
+		 is_sure ? "on this host" : "if that port leads to this host", addr);
+	kith_problem(s, KITH_PROBLEM(SEED_UNADVERTISED, .is_note = !is_sure, .hint = hint),
+		     "this host %s the seed at %s, but advertises %s, so it cannot be a hub",
+		     is_sure ? "is" : "may be", addr,
 		     kith_addr_print(&s->self.addrs[0], advertised, sizeof(advertised)));
 	return true;
 }
