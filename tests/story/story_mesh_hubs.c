@@ -336,6 +336,28 @@ static void a_branch_with_a_snapshot_starts_without_its_line(void **state)
 	}
 }
 
+static void a_host_without_an_address_does_not_start_alone(void **state)
+{
+	const struct kith_addr loopback = {.family = 4, .port = 5484, .ip = {127, 0, 0, 1}};
+	struct cluster *c = mesh_new(1, 0, 1);
+
+	(void)state;
+	c->opts.readiness = true;
+	c->nodes[HUB].ready_inputs = KITH_READY_FIRST;
+	mesh_settle(c);
+	cluster_keep(c, ANN);
+	cluster_crash(c, HUB);
+	cluster_crash(c, ANN);
+	cluster_run(c, 36000 * S);
+	mesh_start(c, ANN);
+	cluster_cut_off(c, ANN);
+	assert_int_equal(
+		kith_node_advertise(cluster_node(c, ANN), cluster_clock(c, ANN), &loopback, 1), 0);
+	process_tick(&c->nodes[ANN]);
+	assert_false(cluster_try_wait(c, 30 * S, is_ann_ready, NULL));
+	cluster_free(&c);
+}
+
 static uint32_t dials_in(struct cluster *c, kith_us during_us)
 {
 	struct kith_seed before, after;
@@ -380,6 +402,7 @@ int main(void)
 		cmocka_unit_test(a_member_that_returns_through_a_hub_is_greeted),
 		cmocka_unit_test(a_hub_that_restarts_isolates_nobody),
 		cmocka_unit_test(a_branch_with_a_snapshot_starts_without_its_line),
+		cmocka_unit_test(a_host_without_an_address_does_not_start_alone),
 		cmocka_unit_test(a_laptop_dials_a_long_lost_hub_less_often),
 	};
 

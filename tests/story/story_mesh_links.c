@@ -303,7 +303,7 @@ static void the_first_answer_already_leads_with_the_address_that_works(void **st
 	mesh_wait_reach(c, LAPTOP, SERVER, KITH_REACH_DIRECT, S);
 	assert_int_equal(unanswered(c), 1 << 0);
 	cluster_run(c, 10 * S);
-	assert_int_equal(mesh_sent(c, LAPTOP, spare_ipv4, 60 * S), 0);
+	assert_in_range(mesh_sent(c, LAPTOP, spare_ipv4, 60 * S), 1, 31);
 	/* The order of the addresses changes, and the node remembers which one works. */
 	advertise_too(c, SERVER, spare_ipv4);
 	cluster_wait(c, AT_ONCE, has_unanswered, &(unsigned){1 << 1}, "the set follows the record");
@@ -319,7 +319,7 @@ static void another_address_leads_only_after_a_whole_series(void **state)
 	c->net.plane_down[0] = true;
 	kith_mesh_greet_all(cluster_node(c, LAPTOP));
 	process_tick(&c->nodes[LAPTOP]);
-	cluster_run(c, 600 * MS);
+	cluster_run(c, 2 * S);
 	c->net.plane_down[0] = false;
 	assert_int_equal(unanswered(c), 0);
 	assert_false(cluster_try_wait(c, 5 * S, has_unanswered, &(unsigned){1}));
@@ -329,12 +329,15 @@ static void another_address_leads_only_after_a_whole_series(void **state)
 static void the_lead_follows_a_network_that_fails_and_returns(void **state)
 {
 	struct cluster *c = with_two_networks();
+	const kith_us since = cluster_now(c);
 
 	(void)state;
 	c->net.plane_down[0] = true;
-	cluster_wait(c, 20 * S, has_unanswered, &(unsigned){1}, "the second address leads");
+	cluster_wait(c, 30 * S, has_unanswered, &(unsigned){1}, "the second address leads");
+	cluster_run(c, 60 * S); /* all series are over */
 	c->net.plane_down[0] = false;
 	cluster_wait(c, 6 * S, has_unanswered, &(unsigned){0}, "the first address leads");
+	assert_int_equal(cluster_events(c, LAPTOP, KITH_EVENT_UPDATED, SERVER, since), 2);
 	cluster_free(&c);
 }
 

@@ -32,11 +32,13 @@ static uint8_t awaited(const struct kith_peer *p, uint8_t answered)
 	return set;
 }
 
+/* Handlers store addresses, so another lead is an event. */
 static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8_t set)
 {
-	if (set != kith_mesh_link(n, p)->unanswered)
-		kith_peer_changed(n, p);
+	if (set == kith_mesh_link(n, p)->unanswered)
+		return;
 	kith_mesh_link(n, p)->unanswered = set;
+	kith_peer_updated(n, p);
 }
 
 uint8_t kith_mesh_unanswered(const struct kith_node *n, const struct kith_peer *p)
@@ -64,6 +66,13 @@ bool kith_mesh_note_address(struct kith_node *n, const struct kith_peer *p, uint
 	else
 		set_unanswered(n, p, awaited(p, l->greeted));
 	return awaited(p, l->greeted) != 0;
+}
+
+bool kith_mesh_misses_lead(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+	return (awaited(p, l->greeted) & ~l->unanswered) != 0;
 }
 
 void kith_mesh_choose_address(struct kith_node *n, const struct kith_peer *p)

@@ -168,6 +168,27 @@ void kith_mesh_verify_lead(struct kith_node *n)
 		start_series(n, next, KITH_SERIES_QUICK);
 }
 
+/* After an outage of one network, both ends keep to the other, so no datagram shows its return.
+ * The members therefore take turns to get one greeting at the addresses that they have lost. */
+void kith_mesh_retry_address(struct kith_node *n)
+{
+	if (n->mesh->turn % KITH_MESH_RETRY_PERIODS != 0)
+		return;
+	for (uint32_t i = 0; i < n->peers->count; i++) {
+		const struct kith_peer *p =
+			kith_ring_at(n, n->mesh->address_cursor++ % n->peers->count);
+		struct kith_mesh_link *l = kith_mesh_link(n, p);
+		const uint8_t greeted = l->greeted;
+
+		if (l->unanswered != 0 && kith_peer_is_up(p) && l->state == KITH_LINK_DIRECT &&
+		    l->greet_at == KITH_NEVER) {
+			start_series(n, p, KITH_SERIES_SINGLE);
+			l->greeted = greeted; /* the leading address needs none */
+			return;
+		}
+	}
+}
+
 static bool awaits_retry(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_peer_is_up(p) && !kith_mesh_is_reachable(n, p) &&
@@ -250,6 +271,7 @@ enum kith_greeting kith_mesh_take_greeting(struct kith_node *n, struct kith_peer
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
 	const enum kith_series series = l->series;
 	const bool is_first = series == KITH_SERIES_QUICK && l->tries == 0;
+	const kith_us gap_us = kith_us_min(2 * n->timing.probe_timeout, KITH_SECOND);
 
 	l->greet_at = KITH_NEVER;
 	if (series != KITH_SERIES_QUICK)
@@ -261,6 +283,13 @@ enum kith_greeting kith_mesh_take_greeting(struct kith_node *n, struct kith_peer
 		return KITH_GREETING_FIRST;
 	if (p->is_self || !kith_peer_is_present(p))
 		return KITH_GREETING_NONE;
+	/* A loss of 20 % hides one series in twenty, so a leading address gets more greetings. */
+	if (series == KITH_SERIES_CLOSING && kith_mesh_misses_lead(n, p) &&
+	    l->tries++ < KITH_MESH_LEAD_GREETINGS) {
+		l->series = KITH_SERIES_CLOSING;
+		l->greet_at = n->now + gap_us;
+		return KITH_GREETING_REPEAT;
+	}
 	if (series == KITH_SERIES_CLOSING && l->greeted != 0) {
 		kith_mesh_choose_address(n, p);
 		l->greet_at = n->now + KITH_MESH_LAST_GREETING_PERIODS * n->timing.period;
@@ -278,7 +307,7 @@ enum kith_greeting kith_mesh_take_greeting(struct kith_node *n, struct kith_peer
 		return KITH_GREETING_NONE;
 	}
 	if (series == KITH_SERIES_QUICK)
-		l->greet_at = n->now + kith_us_min(2 * n->timing.probe_timeout, KITH_SECOND);
+		l->greet_at = n->now + gap_us;
 	return is_first ? KITH_GREETING_FIRST : KITH_GREETING_REPEAT;
 }
 

@@ -145,6 +145,7 @@ bool kith_mesh_review(struct kith_node *n)
 	m->turn++;
 	kith_mesh_retry_greeting(n);
 	kith_mesh_verify_lead(n);
+	kith_mesh_retry_address(n);
 	if (m->hubs > 0 || m->is_hub) {
 		m->had_hub_at = n->now;
 		return m->has_claimant && m->turn % KITH_MESH_SLOW_DIAL_PERIODS == 0;

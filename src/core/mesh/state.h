@@ -8,6 +8,7 @@
 
 enum {
 	KITH_MESH_QUICK_GREETINGS = 3,
+	KITH_MESH_LEAD_GREETINGS = 9,
 	KITH_MESH_LAST_GREETING_PERIODS = 5, /* by then the member has this node's record */
 	KITH_MESH_RETRY_PERIODS = 2,
 	KITH_MESH_PAUSE_PERIODS = 4,
@@ -84,7 +85,7 @@ struct kith_mesh_state {
 	uint32_t hub_rank;    /* the number of hubs before the local node on the ring */
 	uint32_t neighbours_up;
 	uint32_t turn; /* counts the periods */
-	uint32_t retry_cursors[2], hub_cursor, neighbour_cursor;
+	uint32_t retry_cursors[2], address_cursor, hub_cursor, neighbour_cursor;
 	struct kith_mid voters[KITH_POLLED_HUBS]; /* of the last poll */
 	uint32_t voter_count;
 	uint8_t differing_acks; /* of hubs, in a row, with another view digest */
@@ -118,12 +119,15 @@ bool kith_mesh_greets_family(const struct kith_node *n, const struct kith_peer *
 void kith_mesh_greet_anew(struct kith_node *n, const struct kith_peer *p);
 void kith_mesh_verify_address(struct kith_node *n, const struct kith_peer *p);
 void kith_mesh_verify_lead(struct kith_node *n);
+void kith_mesh_retry_address(struct kith_node *n);
 void kith_mesh_retry_greeting(struct kith_node *n);
 
 /* --- addresses.c --- */
 
 /* Notes the answer to a greeting of this address. Returns whether the series must go on. */
 bool kith_mesh_note_address(struct kith_node *n, const struct kith_peer *p, uint8_t index);
+/* Returns whether the series has got an answer, but none from the leading address. */
+bool kith_mesh_misses_lead(const struct kith_node *n, const struct kith_peer *p);
 /* Call it at the end of a series that has got an answer. */
 void kith_mesh_choose_address(struct kith_node *n, const struct kith_peer *p);
 bool kith_mesh_doubts_address(const struct kith_node *n, const struct kith_peer *p);

@@ -162,6 +162,7 @@ static void without_zones_the_first_address_that_answers_leads(void **state)
 	assert_true(
 		explains(PUBLIC " is given instead of " PRIVATE ", because that address does not"));
 	assert_true(becomes(PRIVATE_FIRST, PUBLIC_FIRST));
+	assert_true(stays("\221" PACKED_PRIVATE));
 	assert_true(becomes("", ""));
 	assert_true(prefers("n4.node.kith", PUBLIC, PRIVATE));
 	assert_true(gives("n4.node.kith", "fd00::4") && gives("n4.node.kith", "2001:db8::4"));
