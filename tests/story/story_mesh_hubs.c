@@ -336,10 +336,17 @@ static void a_branch_with_a_snapshot_starts_without_its_line(void **state)
 	}
 }
 
+static void advertise_at_ann(struct cluster *c, struct kith_addr addr)
+{
+	assert_int_equal(kith_node_advertise(cluster_node(c, ANN), cluster_clock(c, ANN), &addr, 1),
+			 0);
+	process_tick(&c->nodes[ANN]);
+}
+
 static void a_host_without_an_address_does_not_start_alone(void **state)
 {
-	const struct kith_addr loopback = {.family = 4, .port = 5484, .ip = {127, 0, 0, 1}};
 	struct cluster *c = mesh_new(1, 0, 1);
+	struct kith_addr addr;
 
 	(void)state;
 	c->opts.readiness = true;
@@ -351,10 +358,12 @@ static void a_host_without_an_address_does_not_start_alone(void **state)
 	cluster_run(c, 36000 * S);
 	mesh_start(c, ANN);
 	cluster_cut_off(c, ANN);
-	assert_int_equal(
-		kith_node_advertise(cluster_node(c, ANN), cluster_clock(c, ANN), &loopback, 1), 0);
-	process_tick(&c->nodes[ANN]);
+	addr = cluster_addr(c, ANN);
+	advertise_at_ann(c, (struct kith_addr){.family = 4, .port = 5484, .ip = {127, 0, 0, 1}});
 	assert_false(cluster_try_wait(c, 30 * S, is_ann_ready, NULL));
+	advertise_at_ann(c, addr);
+	assert_false(cluster_try_wait(c, 11 * S, is_ann_ready, NULL));
+	assert_true(cluster_try_wait(c, 4 * S, is_ann_ready, NULL));
 	cluster_free(&c);
 }
 

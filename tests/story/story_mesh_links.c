@@ -341,6 +341,26 @@ static void the_lead_follows_a_network_that_fails_and_returns(void **state)
 	cluster_free(&c);
 }
 
+static void a_lost_address_is_retried_although_only_another_family_has_answered(void **state)
+{
+	struct cluster *c = with_two_networks();
+
+	(void)state;
+	c->net.plane_down[0] = true;
+	cluster_wait(c, 30 * S, has_unanswered, &(unsigned){1}, "the second address leads");
+	cluster_run(c, 60 * S);
+	/* Such an answer ends a series before one of the two addresses has answered. */
+	for (uint32_t i = 0; i < c->count; i++) {
+		struct kith_node *n = cluster_node(c, i);
+
+		for (uint32_t k = 0; k < c->count; k++)
+			kith_mesh_link(n, kith_peer_find(n, &c->nodes[k].mid))->greeted = 1 << 2;
+	}
+	c->net.plane_down[0] = false;
+	cluster_wait(c, 6 * S, has_unanswered, &(unsigned){0}, "the first address leads");
+	cluster_free(&c);
+}
+
 /* --- lost greetings and lost paths ----------------------------------------------------------- */
 
 static void a_fourth_greeting_follows_three_lost_ones(void **state)
@@ -435,6 +455,8 @@ int main(void)
 		cmocka_unit_test(the_first_answer_already_leads_with_the_address_that_works),
 		cmocka_unit_test(another_address_leads_only_after_a_whole_series),
 		cmocka_unit_test(the_lead_follows_a_network_that_fails_and_returns),
+		cmocka_unit_test(
+			a_lost_address_is_retried_although_only_another_family_has_answered),
 		cmocka_unit_test(a_fourth_greeting_follows_three_lost_ones),
 		cmocka_unit_test(one_lost_series_does_not_cost_a_member_its_address),
 		cmocka_unit_test(a_lost_path_is_retried_before_those_that_never_worked),

@@ -167,6 +167,19 @@ static void a_host_that_cannot_store_its_epoch_answers_if_it_must(void **state)
 	cluster_free(&c);
 }
 
+static void a_newcomer_that_cannot_store_its_epoch_stays_unready(void **state)
+{
+	struct cluster *c = new_cluster(2, 1, 0);
+
+	(void)state;
+	cluster_disk_hangs(c, 1, true);
+	start(c, 1);
+	c->nodes[1].ready_inputs |= KITH_READY_UNSIGNED;
+	process_tick(&c->nodes[1]);
+	stays_unready(c, 1, 30 * S, "not synchronised");
+	cluster_free(&c);
+}
+
 static void hosts_that_start_together_are_ready_once_they_know_all_seeds(void **state)
 {
 	struct cluster *c = new_cluster(3, 2, 0);
@@ -482,6 +495,7 @@ int main(void)
 		cmocka_unit_test(a_later_host_whose_seed_is_itself_waits_for_members),
 		cmocka_unit_test(a_snapshot_counts_for_an_hour),
 		cmocka_unit_test(a_host_that_cannot_store_its_epoch_answers_if_it_must),
+		cmocka_unit_test(a_newcomer_that_cannot_store_its_epoch_stays_unready),
 		cmocka_unit_test(hosts_that_start_together_are_ready_once_they_know_all_seeds),
 		cmocka_unit_test(newcomers_wait_for_a_silent_seed_but_not_for_ever),
 		cmocka_unit_test(a_seed_that_has_left_delays_no_cold_start),

@@ -38,7 +38,10 @@ static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8
 	if (set == kith_mesh_link(n, p)->unanswered)
 		return;
 	kith_mesh_link(n, p)->unanswered = set;
-	kith_peer_updated(n, p);
+	if (kith_peer_is_present(p))
+		kith_peer_updated(n, p);
+	else
+		kith_peer_changed(n, p);
 }
 
 uint8_t kith_mesh_unanswered(const struct kith_node *n, const struct kith_peer *p)
@@ -48,10 +51,10 @@ uint8_t kith_mesh_unanswered(const struct kith_node *n, const struct kith_peer *
 
 bool kith_mesh_greets_address(const struct kith_node *n, const struct kith_peer *p, uint8_t index)
 {
-	const uint8_t greeted = kith_mesh_link(n, p)->greeted;
+	const struct kith_mesh_link *l = kith_mesh_link(n, p);
 
 	return kith_mesh_greets_family(n, p, p->record->body.addrs[index].family) &&
-	       (greeted == 0 || has(awaited(p, greeted), index));
+	       (l->greeted == 0 || has(awaited(p, l->greeted) | l->unanswered, index));
 }
 
 /* An earlier address takes the lead with one answer. A later one takes it only at the end of the

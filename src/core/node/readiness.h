@@ -41,7 +41,8 @@ struct kith_readiness {
 	uint32_t members_before_step; /* 0 while no step of the clock counts */
 	uint32_t members_left;	      /* at the last verdict */
 	kith_us began_at, synced_at;  /* of the wait; its first sync; or KITH_NEVER */
-	bool has_greeted;	      /* since it became ready (core/detector/greet.h) */
+	kith_us addressed_at; /* since when it has an address; KITH_NEVER with only loopback */
+	bool has_greeted;     /* since it became ready (core/detector/greet.h) */
 	struct kith_timer timer;
 };
 
