@@ -44,8 +44,9 @@ static void a_new_node_lists_every_label_kind_by_kind(void **state)
 {
 	static const char *const labels[] = {
 		[KITH_TALLY_ROUNDS] =
-			("closed refusal final observer heard gone hint suspect successor zone "
-			 "used unreported port relied return direct silent path digest period "),
+			("closed refusal final observer heard gone hint suspect successor watch "
+			 "zone used unreported port relied return direct silent path digest "
+			 "period "),
 		[KITH_TALLY_BYTES] = "probe relay data vital ",
 		[KITH_TALLY_DEFERRED] = "probe relay data ",
 		[KITH_TALLY_BUDGET] = "a ",

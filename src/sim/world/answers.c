@@ -93,8 +93,8 @@ static void check_reach(struct cluster_node *n, const struct entry *e)
 	struct cluster *c = n->cluster;
 
 	if (e->next_port != 0 && e->key.owner != CLUSTER_ANY &&
-	    kith_node_mesh(n->node) == KITH_MESH_PARTIAL && c->nodes[e->key.owner].insider == NULL &&
-	    !c->net.hosts[e->key.owner].keeps_port)
+	    kith_node_mesh(n->node) == KITH_MESH_PARTIAL &&
+	    c->nodes[e->key.owner].insider == NULL && !c->net.hosts[e->key.owner].keeps_port)
 		CLUSTER_CHECK(c, !topology_hides(&c->net, n->index, e->key.owner),
 			      "%s names an instance of %s, which it cannot reach", n->name,
 			      c->nodes[e->key.owner].name);

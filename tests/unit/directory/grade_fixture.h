@@ -125,7 +125,7 @@ static inline unsigned ports_in(const char *text, const char *before)
 	for (const char *p = text; (p = strstr(p, before)) != NULL;) {
 		const long port = strtol(p += strlen(before), NULL, 10);
 
-		if (port >= PORT)
+		if (port >= PORT && port < PORT + 32)
 			set |= 1u << (port - PORT);
 	}
 	return set;
