@@ -55,9 +55,11 @@ def sources():
 
     ann = add(first, "ann", text)
     declares(first, ann, "sleep", "the identity file gives the default")
-    check("config show has that default", ann.kith("config", "show", "node.absence").stdout == "node.absence\tsleep\n")
+    check("config show has that default",
+          ann.kith("config", "show", "node.absence").stdout == "node.absence\tsleep\n")
     first.kith("join", "-", "--state", "indented", stdin=text.replace("\n", "\n  "))
-    check("an indented file keeps the line", "# absence = sleep" in Path("indented/cluster.join").read_text())
+    check("an indented file keeps the line",
+          "# absence = sleep" in Path("indented/cluster.join").read_text())
     for value, mode in ("auto", None), ("failure", "failure"), (None, "sleep"):
         Path("none.conf").write_text(f"[node]\nabsence = {value}\n" if value else "")
         ann.kith("reload")

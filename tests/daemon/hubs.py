@@ -108,13 +108,15 @@ def lone_hub():
     note = laptop.problems()["hub_alone"]
     check("a note names the last hub", note["note"] and "first is the only hub" in note["message"], note)
     said = first.kith("authority", "seeds", first.listen, Host("typo", Clock("all")).listen)
-    check("a list with a wrong second hub gets a warning", "Only one hub runs" in said.stdout + said.stderr, said)
+    check("a list with a wrong second hub gets a warning",
+          "Only one hub runs" in said.stdout + said.stderr, said)
 
 
 def unconnected_hub():
     new, _ = cluster("new", "laptop")
     bring_up(new)
-    check("a hub that has met nobody lets no former hub stop", not sign(new, new.listen)["former_hubs_may_stop"])
+    check("a hub that has met nobody lets no former hub stop",
+          not sign(new, new.listen)["former_hubs_may_stop"])
 
 
 def signers():
@@ -233,4 +235,5 @@ def older_member():
     check("a downgraded member keeps the new hubs", until(lambda: dials(laptop, new) and new.sees(laptop)))
 
 
-run(replacement, lone_hub, unconnected_hub, signers, adoption, mistakes, *[older_member] * ("OLD_KITHD" in os.environ))
+run(replacement, lone_hub, unconnected_hub, signers, adoption, mistakes,
+    *[older_member] * ("OLD_KITHD" in os.environ))

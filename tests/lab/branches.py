@@ -28,7 +28,7 @@ class Member(nat.Member):
         return next((m for m in self.kith("members", "--all")["members"] if m["name"] == other.name), {})
 
     def problems(self):
-        """Returns the lines of its status as (code, member, is_note), but for a rotation's stray packets."""
+        """Returns its status lines as (code, member, is_note), but for a rotation's stray packets."""
         return {(p["code"], p.get("member"), p["note"]) for p in self.kith("status")["problems"]
                 if p["code"] != "unknown_key"}
 
