@@ -169,6 +169,7 @@ SMALL = {
     "kith-sim experiment autoscale": "--hosts 3 --hours 1",
     "kith-sim experiment availability": "--hosts 12 --day 20m",
     "kith-sim experiment insiders": "--hosts 8 --runs 1 --insiders 1 --length 10s --way suspect",
+    "kith-sim experiment laptops": "--hosts 60 --runs 1",
     "kith-sim experiment lifeguard": "--hosts 8 --runs 1 --blocked 1 --length 10s",
     "kith-sim experiment scale": "--hosts 24 --runs 1 --length 10s",
     "kith-sim experiment storm": "--hosts 24 --runs 1 --rate 10",
