@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: ISC
 #
 # The recipes of kith-networks(7) for applications across NAT, with the real Nebula and wireguard-go.
+# A short run of the comparison with Nebula keeps that benchmark working.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 
+KITH_BUILD=$top_builddir sh "$top_srcdir/contrib/compare-nebula" --branches 2 --settle 0 --seconds 2 || exit
 exec python3 -B "$top_srcdir/tests/lab/long_tunnels.py"

@@ -118,6 +118,7 @@ SKIP = {
     "conntrack ": "needs a NAT; case_dead_flows.py runs it",
     r"(\w+=\S+ )*sh contrib/check|make check": "runs this test",
     "sh contrib/compare-consul": "needs Consul and about half an hour",
+    "sh contrib/compare-nebula": "needs Nebula and 12 minutes; contrib/check.d/tunnels.sh runs it briefly",
     "sh contrib/compare-rates": "needs Consul, dnsperf, wrk and about 3 minutes",
     "sh contrib/compare-serf": "needs Serf and about 40 minutes",
     ".*/serf2kith |cp -r kith-config": "needs Serf's files; tests/daemon/serf2kith.sh runs it",
