@@ -6,7 +6,7 @@
 # old-tests.expected lists the failures that are intended. After a release, set its commit here and empty
 # that list.
 
-release=48291781
+release=447b623a
 top=${top_srcdir:?}
 old=$top/build-check-old-tests
 

@@ -25,15 +25,16 @@ python3 -B "$lab/long_upgrade_clients.py" client_first ipv4_web_client_first ipv
 use_release 93c9a7f5
 python3 -B "$lab/long_upgrade_clients.py" client_first client_last ipv4_etcd || status=1
 
-for release in 48291781 c3f4bc84 93c9a7f5 bddccc9a 10ec76e9 6c15f197 30756b4 d834cd7; do
+for release in 447b623a 48291781 c3f4bc84 93c9a7f5 bddccc9a 10ec76e9 6c15f197 30756b4 d834cd7; do
 	use_release $release
 	python3 -B "$lab/long_upgrade.py" || status=1
 	[ $release != 93c9a7f5 ] || python3 -B "$lab/long_upgrade_families.py" || status=1
 	python3 -B "$top_srcdir/tests/daemon/long_renewal.py" || status=1
 	CXX=${CXX:-c++} top_srcdir=$old sh "$old/tests/daemon/client.sh" || status=1
 	MODEL_OLD_KITHD=1 KITHD=$old/kithd sh "$top_srcdir/tests/daemon/views.sh" || status=1
+	[ $release != 447b623a ] || python3 -B "$top_srcdir/tests/daemon/hubs.py" older_member || status=1
 	[ $release != bddccc9a ] || python3 -B "$top_srcdir/tests/daemon/rotation.py" older_member || status=1
-	case $release in 48291781 | c3f4bc84 | 93c9a7f5 | bddccc9a) continue ;; esac # pools came with 1.2.0
+	case $release in 447b623a | 48291781 | c3f4bc84 | 93c9a7f5 | bddccc9a) continue ;; esac # pools came with 1.2.0
 	python3 -B "$top_srcdir/tests/daemon/pools.py" older_member || status=1
 done
 python3 -B "$lab/case_failover.py" || status=1

@@ -23,6 +23,22 @@ pin_clock() {
 	trap 'remove_faketime_files; at_end' EXIT
 }
 
+# use_fixture DIRECTORY: copies it to $tmp, goes there and pins the clock, or skips the whole test.
+use_fixture() {
+	why=
+	[ -f "$faketime" ] || why="libfaketime is missing"
+	[ -z "$SANITIZER" ] || why="by design: libfaketime does not work with sanitizers"
+	if [ -n "$why" ]; then
+		echo "1..0 # SKIP $why"
+		exit
+	fi
+	needs_tools "old files open" jq curl
+	pin_clock 2
+	umask 077
+	cp -R "$1/." "$tmp" && chmod -R u+w,go= "$tmp" && cd "$tmp" || exit 99
+	: >none.conf
+}
+
 # libfaketime leaves these behind when a process is killed or calls exec.
 remove_faketime_files() {
 	sed 's|.*|/dev/shm/faketime_shm_& /dev/shm/sem.faketime_sem_&|' "$tmp/pinned" | xargs rm -f

@@ -7,19 +7,8 @@
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}"
-why=
-[ -f "${faketime:?}" ] || why="libfaketime is missing"
-[ -z "$SANITIZER" ] || why="by design: libfaketime does not work with sanitizers"
-if [ -n "$why" ]; then
-	echo "1..0 # SKIP $why"
-	exit
-fi
-needs_tools "old files open" jq curl
 old=$top_srcdir/tests/compat/releases/${release:-d834cd7}/files
-pin_clock 2
-umask 077
-cp -R "$old/." "$tmp" && chmod -R u+w,go= "$tmp" && cd "$tmp" || exit 99
-: >none.conf
+use_fixture "$old"
 
 has_settings() { settings | diff settings.txt -; }
 check "kith.conf means the same" has_settings
