@@ -118,6 +118,10 @@ def dead_box(lab):
         check("and no member repeats it",
               all("member_failed" not in g["own_problems"] + g["own_notes"] for g in fleet["groups"]),
               fleet)
+    neighbour.stop()
+    neighbour.start()
+    neighbour.succeeds("the other box of its shop restarts", "wait", "ready")
+    expect("and still reports the fault", neighbour.problems(), {("member_failed", dead.name, False)})
     expect("Prometheus gets no path to it", targets(hub)[dead.name], "none")
     dead.regain_power()
 

@@ -45,7 +45,10 @@ void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_l
 	if (to == l->state)
 		return;
 	l->state = (uint8_t)to;
-	l->was_direct |= to == KITH_LINK_DIRECT;
+	if (to == KITH_LINK_DIRECT && !l->was_direct) {
+		l->was_direct = true;
+		kith_peer_at(n, p->slot)->is_kept = false;
+	}
 	if (to < KITH_LINK_HEARD)
 		l->source.family = 0;
 	if (p->record != NULL)
@@ -66,6 +69,17 @@ bool kith_mesh_is_neighbour(const struct kith_node *n, const struct kith_peer *p
 bool kith_mesh_is_reachable(const struct kith_node *n, const struct kith_peer *p)
 {
 	return state_of(n, p) >= KITH_LINK_DIRECT;
+}
+
+bool kith_mesh_has_reached(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_mesh_is_reachable(n, p) || kith_mesh_link(n, p)->was_direct;
+}
+
+void kith_mesh_restore_reached(struct kith_node *n, const struct kith_peer *p)
+{
+	if (n->mesh->is_partial)
+		kith_mesh_link(n, p)->was_direct = true;
 }
 
 bool kith_mesh_is_pending(const struct kith_node *n, const struct kith_peer *p)

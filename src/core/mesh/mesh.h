@@ -34,6 +34,9 @@ bool kith_mesh_has_groups(const struct kith_node *n);
 
 bool kith_mesh_is_neighbour(const struct kith_node *n, const struct kith_peer *p);
 bool kith_mesh_is_reachable(const struct kith_node *n, const struct kith_peer *p);
+/* Returns whether p is reachable, or has been so in this process or by its snapshot. */
+bool kith_mesh_has_reached(const struct kith_node *n, const struct kith_peer *p);
+void kith_mesh_restore_reached(struct kith_node *n, const struct kith_peer *p);
 enum kith_reach kith_mesh_reach(const struct kith_node *n, const struct kith_peer *p);
 /* Call it before p, which may be new, gets this record. Returns false without memory. */
 KITH_MUST_USE bool kith_mesh_on_record(struct kith_node *n, struct kith_peer *p,

@@ -12,6 +12,7 @@
 enum { VERSION = 1 };
 enum { FLAG_UNCONFIRMED = 1 << 0, FLAG_READY = 1 << 1, FLAG_UNINFORMED = 1 << 2, FLAG_SILENT = 1 << 3 };
 enum { FLAG_VERDICT = 1 << 4 }; /* of a tombstone; the branches of a hub depend on its verdicts */
+enum { FLAG_HUB = 1 << 5, FLAG_REACHED = 1 << 6 };
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5, FORMER = 6 };
 _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
@@ -52,6 +53,11 @@ static bool is_self_out(const struct kith_node *n)
 	return n->expulsions->is_self_out || kith_trust_is_over(n, &n->own->certificate->c);
 }
 
+bool kith_kept_self_is_hub(const struct kith_node *n)
+{
+	return kith_mesh_self_is_hub(n) || (n->kept->was_hub && !n->partners->is_joined);
+}
+
 static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		       const struct kith_mid *mid, enum kith_status status, uint8_t flags, kith_us since)
 {
@@ -61,6 +67,8 @@ static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		flags |= FLAG_READY;
 	else if (is_out || !n->partners->is_informed)
 		flags |= FLAG_UNINFORMED;
+	if (kith_kept_self_is_hub(n))
+		flags |= FLAG_HUB;
 	n->kept->is_marked_out = is_out;
 	n->kept->marked = kith_now_unix_s(n);
 	kith_wr_init(w, n->kept->entry, sizeof(n->kept->entry));
@@ -94,6 +102,8 @@ static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_by
 	struct kith_wr w;
 
 	p->is_kept = true;
+	if (kith_mesh_is_partial(n) && kith_mesh_has_reached(n, p))
+		flags |= FLAG_REACHED;
 	if (p->status == KITH_STATUS_RESTARTING) {
 		p->ledger->is_kept_silent = kith_peer_is_silent(p);
 		flags |= p->ledger->is_kept_silent ? FLAG_SILENT : 0;
@@ -344,6 +354,8 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 		if (!p->ledger->is_kept_silent && n->now - p->since < p->record->body.back_s * KITH_SECOND)
 			kith_silence_end(n, p);
 	}
+	if ((h->flags & FLAG_REACHED) != 0)
+		kith_mesh_restore_reached(n, p);
 	p->is_kept = true;
 	return 0;
 }
@@ -573,6 +585,7 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		return error;
 	if (n->kept->newest == 0) {
 		n->kept->newest = h.written;
+		n->kept->was_hub = (h.flags & FLAG_HUB) != 0 && kith_mesh_is_partial(n);
 		n->partners->is_informed = is_recent(n, &h);
 		if (h.answered != 0)
 			n->probes->answered = n->probes->answered_on_port = monotonic(n, h.answered);

@@ -12,6 +12,8 @@
  *	flag 1: the host was ready (core/node/readiness.h); flag 2: it was neither ready nor informed,
  *	or it was expelled or expired
  *	flag 3: the member is restarting and silent
+ *	Only in a partial mesh: flag 4: the forgotten member had failed; flag 5: the host was a hub;
+ *	flag 6: the host has reached the member directly
  *	`since` of a mark: the last answer from a member on this node's port
  *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
  *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32; of a tomb:
@@ -42,9 +44,13 @@ struct kith_kept {
 	kith_us marked_answer_at; /* the `answered` of the last mark handed out */
 	bool is_marked_out; /* the last entry says that this node is expelled or expired */
 	bool has_mark;   /* a mark was restored */
+	bool was_hub;    /* by the newest entry restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };
 
+/* Returns whether the node is a hub. Until its join, the role in its snapshot counts too, because the
+ * interface with its seed address may come late. */
+bool kith_kept_self_is_hub(const struct kith_node *n);
 /* See kith_node_restore(). */
 KITH_MUST_USE int kith_kept_restore(struct kith_node *n, struct kith_bytes entry);
 

@@ -29,8 +29,8 @@ const char *kith_reach_target_word(const struct kith_node *node, const struct ki
 
 bool kith_reach_is_other_site(const struct kith_node *node, const struct kith_member *m)
 {
-	return kith_node_reach(node, &m->mid) != KITH_REACH_DIRECT &&
-	       !kith_node_is_hub(node, NULL) && !kith_node_is_hub(node, &m->mid);
+	return !kith_node_has_reached(node, &m->mid) && !kith_node_is_hub(node, NULL) &&
+	       !kith_node_is_hub(node, &m->mid);
 }
 
 bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m)

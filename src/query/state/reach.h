@@ -12,7 +12,7 @@
 const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m);
 /* The same for a Prometheus target, which a failed member remains. NULL only in a full mesh. */
 const char *kith_reach_target_word(const struct kith_node *node, const struct kith_member *m);
-/* Returns whether this host is a branch, and m is a branch that it has not reached. */
+/* Returns whether this host is a branch, and m is a branch that it has never reached. */
 bool kith_reach_is_other_site(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether this host must reach m directly. In a partial mesh, that holds only for seeds. */
 bool kith_reach_is_required(const struct kith_node *node, const struct kith_member *m);
