@@ -308,65 +308,6 @@ static void a_hub_that_restarts_isolates_nobody(void **state)
 	cluster_free(&c);
 }
 
-static bool is_ann_ready(struct cluster *c, void *arg)
-{
-	(void)arg;
-	return c->nodes[ANN].unready == NULL;
-}
-
-static void a_branch_with_a_snapshot_starts_without_its_line(void **state)
-{
-	(void)state;
-	for (int has_snapshot = 0; has_snapshot <= 1; has_snapshot++) {
-		struct cluster *c = mesh_new(1, 0, 1);
-
-		c->opts.readiness = true;
-		c->nodes[HUB].ready_inputs = KITH_READY_FIRST;
-		mesh_settle(c);
-		if (has_snapshot)
-			cluster_keep(c, ANN);
-		cluster_crash(c, HUB);
-		cluster_crash(c, ANN);
-		cluster_run(c, 36000 * S);
-		mesh_start(c, ANN);
-		cluster_cut_off(c, ANN);
-		assert_false(cluster_try_wait(c, 11 * S, is_ann_ready, NULL));
-		assert_int_equal(cluster_try_wait(c, 4 * S, is_ann_ready, NULL), has_snapshot);
-		cluster_free(&c);
-	}
-}
-
-static void advertise_at_ann(struct cluster *c, struct kith_addr addr)
-{
-	assert_int_equal(kith_node_advertise(cluster_node(c, ANN), cluster_clock(c, ANN), &addr, 1),
-			 0);
-	process_tick(&c->nodes[ANN]);
-}
-
-static void a_host_without_an_address_does_not_start_alone(void **state)
-{
-	struct cluster *c = mesh_new(1, 0, 1);
-	struct kith_addr addr;
-
-	(void)state;
-	c->opts.readiness = true;
-	c->nodes[HUB].ready_inputs = KITH_READY_FIRST;
-	mesh_settle(c);
-	cluster_keep(c, ANN);
-	cluster_crash(c, HUB);
-	cluster_crash(c, ANN);
-	cluster_run(c, 36000 * S);
-	mesh_start(c, ANN);
-	cluster_cut_off(c, ANN);
-	addr = cluster_addr(c, ANN);
-	advertise_at_ann(c, (struct kith_addr){.family = 4, .port = 5484, .ip = {127, 0, 0, 1}});
-	assert_false(cluster_try_wait(c, 30 * S, is_ann_ready, NULL));
-	advertise_at_ann(c, addr);
-	assert_false(cluster_try_wait(c, 11 * S, is_ann_ready, NULL));
-	assert_true(cluster_try_wait(c, 4 * S, is_ann_ready, NULL));
-	cluster_free(&c);
-}
-
 static uint32_t dials_in(struct cluster *c, kith_us during_us)
 {
 	struct kith_seed before, after;
@@ -410,8 +351,6 @@ int main(void)
 		cmocka_unit_test(the_silence_of_a_member_counts_only_after_its_greetings),
 		cmocka_unit_test(a_member_that_returns_through_a_hub_is_greeted),
 		cmocka_unit_test(a_hub_that_restarts_isolates_nobody),
-		cmocka_unit_test(a_branch_with_a_snapshot_starts_without_its_line),
-		cmocka_unit_test(a_host_without_an_address_does_not_start_alone),
 		cmocka_unit_test(a_laptop_dials_a_long_lost_hub_less_often),
 	};
 

@@ -5,7 +5,8 @@
  *
  * - A node is ready once a sync or a recent snapshot has informed it (core/local/partner.h).
  * - In a cold start nothing can inform it, so it concludes from its seeds that no member is ready.
- * - A branch of a partial mesh that has an old snapshot and reaches nobody becomes ready alone.
+ * - A branch of a partial mesh that has an old snapshot and reaches nobody becomes ready alone,
+ *   but only for its own clients.
  * - A ready node stays so: after a cut, its last view is the best answer.
  * - Only the end of its certificate or a large step of its clock changes that. The node must then
  *   become ready again, as after a start.
@@ -42,6 +43,7 @@ struct kith_readiness {
 	uint32_t members_left;	      /* at the last verdict */
 	kith_us began_at, synced_at;  /* of the wait; its first sync; or KITH_NEVER */
 	kith_us addressed_at; /* since when it has an address; KITH_NEVER with only loopback */
+	bool is_alone;	      /* it is a branch, and has started alone despite `cause` */
 	bool has_greeted;     /* since it became ready (core/detector/greet.h) */
 	struct kith_timer timer;
 };

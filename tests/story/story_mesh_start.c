@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: ISC */
+/* What the members of a partial mesh take from their snapshots, and when they start alone. */
+#include "story/mesh.h"
+
+enum { HUB, OTHER_HUB, SHOP, TILL };
+
+static bool is_ready(struct cluster *c, void *host)
+{
+	return c->nodes[*(uint32_t *)host].unready == NULL;
+}
+
+static bool becomes_ready(struct cluster *c, uint32_t host, kith_us within_us)
+{
+	return cluster_try_wait(c, within_us, is_ready, &host);
+}
+
+static void advertise(struct cluster *c, uint32_t i, struct kith_addr addr)
+{
+	assert_int_equal(kith_node_advertise(cluster_node(c, i), cluster_clock(c, i), &addr, 1), 0);
+	process_tick(&c->nodes[i]);
+}
+
+/* All hosts have had no power for ten hours. */
+static struct cluster *after_a_blackout(bool has_snapshots)
+{
+	struct cluster *c = mesh_new(2, 0, 1);
+
+	c->opts.readiness = true;
+	c->nodes[HUB].ready_inputs = KITH_READY_FIRST;
+	mesh_settle(c);
+	c->nodes[HUB].ready_inputs = 0;
+	for (uint32_t i = 0; i < c->count; i++) {
+		if (has_snapshots)
+			cluster_keep(c, i);
+		cluster_power_off(c, i);
+	}
+	cluster_run(c, 36000 * S);
+	return c;
+}
+
+static void a_branch_with_a_snapshot_starts_without_its_line(void **state)
+{
+	(void)state;
+	for (int has_snapshot = 0; has_snapshot <= 1; has_snapshot++) {
+		struct cluster *c = after_a_blackout(has_snapshot);
+
+		mesh_start(c, SHOP);
+		assert_false(becomes_ready(c, SHOP, 11 * S));
+		assert_int_equal(becomes_ready(c, SHOP, 4 * S), has_snapshot);
+		cluster_free(&c);
+	}
+}
+
+static void a_host_without_an_address_does_not_start_alone(void **state)
+{
+	struct cluster *c = after_a_blackout(true);
+
+	(void)state;
+	mesh_start(c, SHOP);
+	advertise(c, SHOP, (struct kith_addr){.family = 4, .port = 5484, .ip = {127, 0, 0, 1}});
+	assert_false(becomes_ready(c, SHOP, 30 * S));
+	advertise(c, SHOP, cluster_addr(c, SHOP));
+	assert_false(becomes_ready(c, SHOP, 11 * S));
+	assert_true(becomes_ready(c, SHOP, 4 * S));
+	cluster_free(&c);
+}
+
+static void a_branch_that_started_alone_makes_no_hub_ready(void **state)
+{
+	struct cluster *c = after_a_blackout(true);
+
+	(void)state;
+	mesh_start(c, SHOP);
+	assert_true(becomes_ready(c, SHOP, 15 * S));
+	mesh_start(c, HUB);
+	assert_false(becomes_ready(c, HUB, 20 * S));
+	assert_int_equal(mesh_reach(c, SHOP, HUB), KITH_REACH_DIRECT);
+	assert_null(c->nodes[SHOP].unready);
+	mesh_start(c, OTHER_HUB);
+	assert_true(becomes_ready(c, HUB, 10 * S));
+	cluster_free(&c);
+}
+
+/* The seed address is on a tunnel that comes late, also after a further restart. */
+static void a_hub_without_its_seed_address_does_not_start_alone(void **state)
+{
+	const struct kith_addr other = {.family = 4, .port = 5484, .ip = {192, 0, 2, 1}};
+	struct cluster *c = after_a_blackout(true);
+
+	(void)state;
+	for (int start = 0; start < 2; start++) {
+		mesh_start(c, HUB);
+		cluster_cut_off(c, HUB);
+		advertise(c, HUB, other);
+		assert_false(becomes_ready(c, HUB, 60 * S));
+		cluster_keep(c, HUB);
+		cluster_crash(c, HUB);
+	}
+	cluster_free(&c);
+}
+
+static bool has_reached(struct cluster *c, uint32_t from, uint32_t to)
+{
+	return kith_node_has_reached(cluster_node(c, from), &c->nodes[to].mid);
+}
+
+/* The snapshot has both laptops before the till enters the shop. */
+static void a_restart_keeps_which_members_were_reached(void **state)
+{
+	struct cluster *c = mesh_running(2, 0, 3);
+	const uint32_t distant = TILL + 1;
+
+	(void)state;
+	cluster_keep(c, SHOP);
+	assert_false(has_reached(c, SHOP, TILL));
+	mesh_place(c, TILL, SHOP);
+	mesh_wait_reach(c, SHOP, TILL, KITH_REACH_DIRECT, 20 * S);
+	cluster_keep(c, SHOP);
+	cluster_power_off(c, TILL);
+	cluster_crash(c, SHOP);
+	mesh_start(c, SHOP);
+	cluster_wait_status(c, SHOP, TILL, KITH_STATUS_FAILED, 60 * S);
+	assert_true(has_reached(c, SHOP, TILL));
+	assert_false(has_reached(c, SHOP, distant));
+	cluster_free(&c);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_branch_with_a_snapshot_starts_without_its_line),
+		cmocka_unit_test(a_host_without_an_address_does_not_start_alone),
+		cmocka_unit_test(a_branch_that_started_alone_makes_no_hub_ready),
+		cmocka_unit_test(a_hub_without_its_seed_address_does_not_start_alone),
+		cmocka_unit_test(a_restart_keeps_which_members_were_reached),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
