@@ -16,7 +16,7 @@ tests_unit_host_test_host_forget_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_us
 unit_tests += %D%/host/test_host_advertise
 tests_unit_host_test_host_advertise_LDADD = $(host_ldadd)
 tests_unit_host_test_host_advertise_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_seeds,--wrap=kith_node_members \
-	-Wl,--wrap=kith_node_mesh,--wrap=kith_seeder_find
+	-Wl,--wrap=kith_node_mesh,--wrap=kith_seeder_find,--wrap=kith_seeder_has_literal
 
 unit_tests += %D%/host/test_host_seeds
 tests_unit_host_test_host_seeds_LDADD = $(host_ldadd)

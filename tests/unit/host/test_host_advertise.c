@@ -145,6 +145,13 @@ const struct kith_addr *__wrap_kith_seeder_find(const struct kith_seeder *s, con
 	return &w.named;
 }
 
+bool __wrap_kith_seeder_has_literal(const struct kith_seeder *s, const struct kith_addr *addr);
+bool __wrap_kith_seeder_has_literal(const struct kith_seeder *s, const struct kith_addr *addr)
+{
+	(void)s;
+	return !kith_addr_eq(addr, &w.named);
+}
+
 static bool next_service(const void *services, uint64_t *cursor, struct kith_bytes *addrs)
 {
 	(void)services;
@@ -480,6 +487,10 @@ static void a_hub_advertises_its_seed_address(void **state)
 	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, address(4, 1, 1), 2), 2);
 	assert_int_equal(card_with_own_seed(KITH_MESH_FULL, address(4, 1, 1), 1), 2);
 	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, loopback, 1), 2);
+	/* Only this host may resolve its name to the first card. */
+	assert_int_equal(card_with_own_seed(KITH_MESH_PARTIAL, address(4, 1, 1), 1), 1);
+	w.named = address(4, 1, 1);
+	assert_int_equal(choose((struct kith_advertised){0}).addrs[0].ip[1], 2);
 }
 
 static void a_hub_advertises_the_present_address_of_its_name(void **state)
