@@ -112,6 +112,14 @@ def lone_hub():
           "Only one hub runs" in said.stdout + said.stderr, said)
 
 
+def lone_hub_without_a_list():
+    first, second, laptop = cluster("first", "second", "laptop", hubs=2, mesh=())
+    bring_up(first, second, laptop, options=PARTIAL)
+    second.kith("leave")
+    until(lambda: laptop.member("second")["state"] == "left")
+    check("a cluster without signed hubs gets no such note", "hub_alone" not in laptop.problems())
+
+
 def unconnected_hub():
     new, _ = cluster("new", "laptop")
     bring_up(new)
@@ -235,5 +243,5 @@ def older_member():
     check("a downgraded member keeps the new hubs", until(lambda: dials(laptop, new) and new.sees(laptop)))
 
 
-run(replacement, lone_hub, unconnected_hub, signers, adoption, mistakes,
+run(replacement, lone_hub, lone_hub_without_a_list, unconnected_hub, signers, adoption, mistakes,
     *[older_member] * ("OLD_KITHD" in os.environ))

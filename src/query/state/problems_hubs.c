@@ -49,7 +49,26 @@ static void lagging_members(struct kith_condition *s, enum kith_hubs_group group
 			     count, count == 1 ? " has" : "s have", what, names);
 }
 
-/* A hub can have several seeds, such as one in each address family. */
+/* The name of a hub often resolves to another of its addresses on that hub itself. */
+static bool is_local(const struct kith_condition *s, const struct kith_addr *addr)
+{
+	return s->app->host.has_address != NULL && s->app->host.has_address(addr);
+}
+
+/* Returns whether the seed must belong to another hub. The name of this one may also have a family
+ * that it does not advertise, or a loopback address as in Debian's /etc/hosts. */
+static bool is_other_hub(const struct kith_condition *s, const struct kith_member *hub,
+			 const struct kith_addr *seed)
+{
+	bool has_family = false;
+
+	for (uint8_t i = 0; i < hub->addr_count; i++)
+		has_family |= hub->addrs[i].family == seed->family &&
+			      kith_addr_is_loopback(&hub->addrs[i]) == kith_addr_is_loopback(seed);
+	return has_family && !kith_addr_is_among(seed, hub->addrs, hub->addr_count) &&
+	       !is_local(s, seed);
+}
+
 static void lone_hub(struct kith_condition *s)
 {
 	const struct kith_node *node = s->app->host.node;
@@ -67,7 +86,7 @@ static void lone_hub(struct kith_condition *s)
 			return;
 	}
 	for (uint32_t cursor = 0; hub.name != NULL && kith_node_seeds(node, &cursor, &seed);) {
-		if (kith_addr_is_among(&seed.addr, hub.addrs, hub.addr_count))
+		if (!is_other_hub(s, &hub, &seed.addr))
 			continue;
 		kith_problem(s, KITH_PROBLEM(HUB_ALONE),
 			     "%s is the only hub that answers: none does at %s", hub.name,
@@ -97,7 +116,7 @@ static bool leads_here(const struct kith_condition *s, const struct kith_seed *s
 	return s->view.joined && kith_addr_eq(&seen, &seed->addr);
 }
 
-/* Returns whether this host advertises no seed. *own is then a seed that leads here, or zeros. */
+/* Returns whether no seed is an address of this host. *own is then a seed that leads here, or zeros. */
 static bool lacks_own_seed(const struct kith_condition *s, struct kith_addr *own)
 {
 	const struct kith_node *node = s->app->host.node;
@@ -106,7 +125,8 @@ static bool lacks_own_seed(const struct kith_condition *s, struct kith_addr *own
 
 	*own = (struct kith_addr){.family = 0};
 	for (uint32_t cursor = 0; kith_node_seeds(node, &cursor, &seed); has_seed = true) {
-		if (kith_addr_is_among(&seed.addr, s->self.addrs, s->self.addr_count))
+		if (kith_addr_is_among(&seed.addr, s->self.addrs, s->self.addr_count) ||
+		    is_local(s, &seed.addr))
 			return false;
 		if (leads_here(s, &seed) && !kith_addr_is_loopback(&seed.addr) &&
 		    !kith_is_advertised(node, &seed.addr))
@@ -165,11 +185,9 @@ void kith_problem_of_first_host(struct kith_condition *s)
 
 void kith_problems_of_hubs(struct kith_condition *s)
 {
-	if (kith_node_mesh(s->app->host.node) == KITH_MESH_FULL)
-		return;
-	lone_hub(s);
 	if (kith_node_hubs(s->app->host.node).len == 0)
 		return;
+	lone_hub(s);
 	lagging_members(s, KITH_HUBS_GROUP_WAITING, "not reached the newest hubs yet", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_ABSENT, "been away since the hubs changed", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_UNABLE, "no signed hubs",
