@@ -120,6 +120,8 @@ def regions(lab, mesh):
     expect(far, PUBLIC)
     explains(near, "web.service", "10.1.0.1 is given instead of 192.0.2.1, because zone east-a is on")
     explains(far, "h1.node", "192.0.2.1 is given instead of 10.1.0.1, because zone east-a is not on")
+    check("an address that misses pings is no update", " member.updated " not in far.log_tail(1000),
+          far.log_tail())
     reloads(near)
 
     # A server without IPv6 gets an address list of its own.

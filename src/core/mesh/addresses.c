@@ -5,6 +5,8 @@
  */
 #include "core/mesh/state.h"
 
+#include "core/members/flap.h"
+
 static bool has(uint8_t set, int index)
 {
 	return (set >> index & 1) != 0;
@@ -35,13 +37,22 @@ static uint8_t awaited(const struct kith_peer *p, uint8_t answered)
 /* Handlers store addresses, so another lead is an event. */
 static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8_t set)
 {
-	if (set == kith_mesh_link(n, p)->unanswered)
+	const uint8_t changed = set ^ kith_mesh_link(n, p)->unanswered;
+	struct kith_event e = {.kind = KITH_EVENT_UPDATED,
+			       .mid = p->record->mid,
+			       .from = p->status,
+			       .to = p->status};
+	int index = 0;
+
+	if (changed == 0)
 		return;
 	kith_mesh_link(n, p)->unanswered = set;
-	if (kith_peer_is_present(p))
-		kith_peer_updated(n, p);
-	else
-		kith_peer_changed(n, p);
+	kith_peer_changed(n, p);
+	while (!has(changed, index))
+		index++;
+	e.addr = p->record->body.addrs[index];
+	if (kith_peer_is_present(p) && !kith_flap_is_quarantined(p))
+		kith_out_event(n, &e);
 }
 
 uint8_t kith_mesh_unanswered(const struct kith_node *n, const struct kith_peer *p)
