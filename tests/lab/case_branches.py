@@ -45,6 +45,9 @@ def failing_check(lab):
     expect("a watch gets the reason", last_change(), "critical")
     expect("the hub misses no service", hub.problems(), set())
     check("only the hubs export those series", "kith_branch_instances{" not in stranger.get("/metrics"))
+    until(lambda: "paper jam" in json.dumps(stranger.kith("services", "printer", "--all")))
+    expect("another shop lists no such check", json.loads(stranger.get("/v1/health/state/critical")), [])
+    expect("and counts none", sample(stranger, 'kith_services{state="critical"}'), 0)
 
     box.kith("check", "printer", "warn", "-m", "toner")
     wait_for(lambda: checks("state/warning") == [(box.name, "service:printer", "toner")], BOUND_S,

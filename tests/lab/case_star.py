@@ -117,9 +117,8 @@ def answers(lab):
             "/v1/query/any/execute", "/kith/v1/services", "/kith/v1/prometheus/services")}
         check_none(f"{selection} answers name exactly the reachable instances",
                    [(way, answer) for way, answer in found.items() if hosts_in(answer) != OFFICE_SEES])
-    critical = json.loads(output(begin_get(branch, "/v1/health/state/critical")))
-    check("the lack of a path makes no check critical", [c["ServiceID"] for c in critical] == ["far"],
-          critical)
+    check("no check is critical",
+          json.loads(output(begin_get(branch, "/v1/health/state/critical"))) == [])
     present = re.findall(r'^kith_services{state="(?!absent).*} (\d+)',
                          output(begin_get(branch, "/metrics")), re.M)
     check("the metrics count all instances as present", sum(map(int, present)) == 6, present)
@@ -257,6 +256,18 @@ def unadvertised_hub(lab):
     check("a branch names the address that its hub must advertise", hub.seed() in hint, hint)
 
 
+def hub_whose_name_has_a_private_address(lab):
+    """The hub's own seed stands for its name, which it resolves to an address that no other host uses."""
+    hub, branch = lab.hosts
+    lab.admit(lab.hosts)
+    hub.run("ip", "address", "add", "10.88.0.1/24", "dev", "kith0")
+    hub.start("-o", f"network.advertise={hub.address()}", "-o", "cluster.seed=10.88.0.1")
+    lab.start(lab.hosts)
+    until(lambda: [seed["result"] for seed in hub.kith("status").get("seeds", [])] == ["self"])
+    lab.wait_all(BOUND_S, "a branch joins")
+    wait_for(lambda: not problems(hub) and not problems(branch), BOUND_S, "and neither reports a problem")
+
+
 def cure_in_a_full_mesh(lab):
     _, first, second = lab.hosts
     lab.net.split(first, second)
@@ -272,4 +283,5 @@ if __name__ == "__main__":
     run(scene([star, descriptions, answers, health, restart, connections, lost_path, blocked_udp, lost_hub],
               cluster=False, conf=CONF),
         scene([unadvertised_hub], hosts=3, families="4", cluster=False, conf=CONF),
+        scene([hub_whose_name_has_a_private_address], hosts=2, families="4", cluster=False, conf=CONF),
         scene([cure_in_a_full_mesh], hosts=3, families="4", conf="[service.web]\nport = 80\n"))

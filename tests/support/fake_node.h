@@ -8,6 +8,7 @@
 #define KITH_TEST_FAKE_NODE_H
 
 #include <kith/kith.h>
+#include <kith/mesh.h>
 
 enum { FAKE_MEMBERS_MANY = 4096, FAKE_WHYS = 8, FAKE_SEEDS = 8, FAKE_JOINS = 16, FAKE_PINGS = 8,
        FAKE_SERVICES = 256, FAKE_PUTS = 16, FAKE_DROPS = 128, FAKE_RELIED = 16 };
@@ -18,6 +19,7 @@ struct kith_node {
 	uint32_t count, room;
 	uint32_t self; /* index */
 	unsigned unanswered; /* of every member; any but 0 makes the mesh partial */
+	enum kith_reach reach; /* of every member */
 	enum kith_expedited expedited; /* of every name */
 	struct kith_why whys[FAKE_WHYS]; /* of the member `why_of` */
 	uint32_t why_count, why_of;

@@ -453,7 +453,7 @@ static void branch_instances_of(struct scrape *m, const char *name, const struct
 
 static void branch_instances(struct scrape *m, const char *name)
 {
-	if (!kith_node_is_hub(m->s->host.node, NULL))
+	if (!m->s->host.directory->is_hub)
 		return;
 	for (struct kith_offer_range range = {0}; kith_directory_next_name(m->s->host.directory, &range);)
 		branch_instances_of(m, name, &range);

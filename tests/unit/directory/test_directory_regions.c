@@ -172,6 +172,24 @@ static void without_zones_the_first_address_that_answers_leads(void **state)
 	assert_true(prefers("n4.node.kith", PRIVATE, PUBLIC));
 }
 
+static bool reach_raises_the_index(enum kith_reach reach)
+{
+	const uint64_t index = d->index;
+
+	w.rpc.node->reach = reach;
+	settle();
+	return d->index > index;
+}
+
+static void the_datagram_of_a_quiet_laptop_raises_no_index(void **state)
+{
+	(void)state;
+	assert_true(reach_raises_the_index(KITH_REACH_RELAYED));
+	assert_false(reach_raises_the_index(KITH_REACH_INBOUND));
+	assert_false(reach_raises_the_index(KITH_REACH_RELAYED));
+	assert_true(reach_raises_the_index(KITH_REACH_DIRECT));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up_regions, tear_down)
@@ -182,6 +200,7 @@ int main(void)
 		TEST(another_region_gets_the_public_address_for_the_private_one),
 		TEST(the_explanation_names_no_empty_zone),
 		TEST(without_zones_the_first_address_that_answers_leads),
+		TEST(the_datagram_of_a_quiet_laptop_raises_no_index),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
