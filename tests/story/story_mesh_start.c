@@ -99,6 +99,25 @@ static void a_hub_without_its_seed_address_does_not_start_alone(void **state)
 	cluster_free(&c);
 }
 
+/* Only a sync as an ordinary member ends the role. */
+static void a_hub_that_has_lost_its_seed_address_keeps_its_role(void **state)
+{
+	struct cluster *c = mesh_running(2, 0, 1);
+	const struct kith_addr other_hub = cluster_addr(c, OTHER_HUB);
+	struct kith_node *n = cluster_node(c, HUB);
+
+	(void)state;
+	cluster_cut_off(c, HUB);
+	assert_int_equal(kith_node_set_seeds(n, cluster_clock(c, HUB), &other_hub, 1), 0);
+	cluster_run(c, 60 * S);
+	assert_false(kith_node_is_hub(n, NULL));
+	assert_true(kith_mesh_self_was_hub(n));
+	cluster_reconnect(c, HUB);
+	cluster_run(c, 60 * S);
+	assert_false(kith_mesh_self_was_hub(n));
+	cluster_free(&c);
+}
+
 static bool has_reached(struct cluster *c, uint32_t from, uint32_t to)
 {
 	return kith_node_has_reached(cluster_node(c, from), &c->nodes[to].mid);
@@ -132,6 +151,7 @@ int main(void)
 		cmocka_unit_test(a_host_without_an_address_does_not_start_alone),
 		cmocka_unit_test(a_branch_that_started_alone_makes_no_hub_ready),
 		cmocka_unit_test(a_hub_without_its_seed_address_does_not_start_alone),
+		cmocka_unit_test(a_hub_that_has_lost_its_seed_address_keeps_its_role),
 		cmocka_unit_test(a_restart_keeps_which_members_were_reached),
 	};
 

@@ -71,6 +71,21 @@ bool kith_mesh_self_is_hub(const struct kith_node *n)
 	return n->mesh->is_hub;
 }
 
+bool kith_mesh_self_was_hub(const struct kith_node *n)
+{
+	return n->mesh->is_hub || n->mesh->was_hub;
+}
+
+void kith_mesh_restore_hub(struct kith_node *n)
+{
+	n->mesh->was_hub = n->mesh->is_partial;
+}
+
+void kith_mesh_renew_role(struct kith_node *n)
+{
+	n->mesh->was_hub = n->mesh->is_hub;
+}
+
 bool kith_mesh_lacks_hub(const struct kith_node *n)
 {
 	return n->mesh->lacks_hub;
@@ -112,6 +127,8 @@ static void survey(struct kith_node *n)
 			expects_hub = true;
 	}
 	m->is_hub = kith_mesh_is_hub(n, n->own->peer);
+	/* A lone node also counts as a hub until it gets its seeds. */
+	m->was_hub |= m->is_hub && m->neighbours_up > 1;
 	m->lacks_hub = needs_hub && !expects_hub;
 	kith_mesh_judge_branch(n);
 	kith_isolation_judge_soon(n);

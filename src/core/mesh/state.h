@@ -74,6 +74,7 @@ struct kith_mesh_link {
 struct kith_mesh_state {
 	bool is_partial;
 	bool is_hub;		      /* the local node is one */
+	bool was_hub;		      /* see kith_mesh_self_was_hub() */
 	bool requires_proof;	      /* see kith_mesh_require_proof() */
 	bool has_claimant;	      /* a running member is one; see kith_mesh_is_claimant() */
 	bool is_branch;		      /* it pings a hub in each period */

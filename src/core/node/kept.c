@@ -53,11 +53,6 @@ static bool is_self_out(const struct kith_node *n)
 	return n->expulsions->is_self_out || kith_trust_is_over(n, &n->own->certificate->c);
 }
 
-bool kith_kept_self_is_hub(const struct kith_node *n)
-{
-	return kith_mesh_self_is_hub(n) || (n->kept->was_hub && !n->partners->is_joined);
-}
-
 static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		       const struct kith_mid *mid, enum kith_status status, uint8_t flags, kith_us since)
 {
@@ -67,7 +62,7 @@ static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 		flags |= FLAG_READY;
 	else if (is_out || !n->partners->is_informed)
 		flags |= FLAG_UNINFORMED;
-	if (kith_kept_self_is_hub(n))
+	if (kith_mesh_self_was_hub(n))
 		flags |= FLAG_HUB;
 	n->kept->is_marked_out = is_out;
 	n->kept->marked = kith_now_unix_s(n);
@@ -585,7 +580,8 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		return error;
 	if (n->kept->newest == 0) {
 		n->kept->newest = h.written;
-		n->kept->was_hub = (h.flags & FLAG_HUB) != 0 && kith_mesh_is_partial(n);
+		if ((h.flags & FLAG_HUB) != 0)
+			kith_mesh_restore_hub(n);
 		n->partners->is_informed = is_recent(n, &h);
 		if (h.answered != 0)
 			n->probes->answered = n->probes->answered_on_port = monotonic(n, h.answered);

@@ -44,13 +44,9 @@ struct kith_kept {
 	kith_us marked_answer_at; /* the `answered` of the last mark handed out */
 	bool is_marked_out; /* the last entry says that this node is expelled or expired */
 	bool has_mark;   /* a mark was restored */
-	bool was_hub;    /* by the newest entry restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };
 
-/* Returns whether the node is a hub. Until its join, the role in its snapshot counts too, because the
- * interface with its seed address may come late. */
-bool kith_kept_self_is_hub(const struct kith_node *n);
 /* See kith_node_restore(). */
 KITH_MUST_USE int kith_kept_restore(struct kith_node *n, struct kith_bytes entry);
 
