@@ -113,6 +113,7 @@ def shutdowns():
            'kith_members_absent{reason="offline"} 3'} <= set(metrics))
     check("a full mesh has no reach label", "reach" not in get(first, "/kith/v1/prometheus/members?port=1"))
     check("the plain list keeps the state failed", "asleep" not in first.kith("-p", "members").stdout)
+    check("and the plain status its rows", "members.asleep" not in first.kith("-p", "status").stdout)
     check("the page says asleep without its script", get(first, "/").count("<td>asleep") == 2)
 
 
