@@ -34,7 +34,8 @@ static uint8_t awaited(const struct kith_peer *p, uint8_t answered)
 	return set;
 }
 
-/* Handlers store addresses, so another lead is an event. */
+/* Handlers store addresses, so another lead is an event. The first one after a restart is not,
+ * because it most likely led before. */
 static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8_t set)
 {
 	const uint8_t changed = set ^ kith_mesh_link(n, p)->unanswered;
@@ -51,7 +52,8 @@ static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8
 	while (!has(changed, index))
 		index++;
 	e.addr = p->record->body.addrs[index];
-	if (kith_peer_is_present(p) && !kith_flap_is_quarantined(p))
+	if (kith_peer_is_present(p) && !kith_flap_is_quarantined(p) &&
+	    !kith_mesh_link(n, p)->is_restored)
 		kith_out_event(n, &e);
 }
 
