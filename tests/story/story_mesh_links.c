@@ -341,24 +341,6 @@ static void the_lead_follows_a_network_that_fails_and_returns(void **state)
 	cluster_free(&c);
 }
 
-static void a_restart_reports_no_new_lead(void **state)
-{
-	struct cluster *c = with_two_networks();
-	kith_us since;
-
-	(void)state;
-	c->net.plane_down[0] = true;
-	cluster_wait(c, 30 * S, has_unanswered, &(unsigned){1}, "the second address leads");
-	cluster_keep(c, LAPTOP);
-	cluster_crash(c, LAPTOP);
-	cluster_run(c, S);
-	since = cluster_now(c);
-	mesh_start(c, LAPTOP);
-	cluster_wait(c, 30 * S, has_unanswered, &(unsigned){1}, "it leads again");
-	assert_int_equal(cluster_events(c, LAPTOP, KITH_EVENT_UPDATED, SERVER, since), 0);
-	cluster_free(&c);
-}
-
 static void a_lost_address_is_retried_although_only_another_family_has_answered(void **state)
 {
 	struct cluster *c = with_two_networks();
@@ -473,7 +455,6 @@ int main(void)
 		cmocka_unit_test(the_first_answer_already_leads_with_the_address_that_works),
 		cmocka_unit_test(another_address_leads_only_after_a_whole_series),
 		cmocka_unit_test(the_lead_follows_a_network_that_fails_and_returns),
-		cmocka_unit_test(a_restart_reports_no_new_lead),
 		cmocka_unit_test(
 			a_lost_address_is_retried_although_only_another_family_has_answered),
 		cmocka_unit_test(a_fourth_greeting_follows_three_lost_ones),

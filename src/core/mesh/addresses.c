@@ -34,8 +34,7 @@ static uint8_t awaited(const struct kith_peer *p, uint8_t answered)
 	return set;
 }
 
-/* Handlers store addresses, so another lead is an event. The first one after a restart is not,
- * because it most likely led before. */
+/* Handlers store addresses, so another lead is an event. */
 static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8_t set)
 {
 	const uint8_t changed = set ^ kith_mesh_link(n, p)->unanswered;
@@ -52,8 +51,7 @@ static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8
 	while (!has(changed, index))
 		index++;
 	e.addr = p->record->body.addrs[index];
-	if (kith_peer_is_present(p) && !kith_flap_is_quarantined(p) &&
-	    !kith_mesh_link(n, p)->is_restored)
+	if (kith_peer_is_present(p) && !kith_flap_is_quarantined(p))
 		kith_out_event(n, &e);
 }
 

@@ -246,7 +246,6 @@ void kith_mesh_on_greeted(struct kith_node *n, struct kith_peer *p, uint8_t inde
 		l->greet_at = KITH_NEVER;
 	l->unanswered_at = KITH_NEVER;
 	l->greeted_at = n->now;
-	l->is_restored = false;
 	kith_mesh_apply(n, p, KITH_ON_ANSWER);
 	if (has_returned)
 		retry_lost_paths(n);

@@ -79,7 +79,7 @@ bool kith_mesh_has_reached(const struct kith_node *n, const struct kith_peer *p)
 void kith_mesh_restore_reached(struct kith_node *n, const struct kith_peer *p)
 {
 	if (n->mesh->is_partial)
-		kith_mesh_link(n, p)->was_direct = kith_mesh_link(n, p)->is_restored = true;
+		kith_mesh_link(n, p)->was_direct = true;
 }
 
 bool kith_mesh_is_pending(const struct kith_node *n, const struct kith_peer *p)

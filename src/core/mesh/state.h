@@ -68,7 +68,6 @@ struct kith_mesh_link {
 	uint8_t greeted;    /* a bit for each address that has answered this series */
 	uint8_t unanswered; /* see kith_node_unanswered() */
 	bool was_direct;
-	bool is_restored; /* was_direct comes from the snapshot, and no greeting is answered yet */
 	bool is_hub;
 };
 
