@@ -118,6 +118,23 @@ static void a_hub_that_has_lost_its_seed_address_keeps_its_role(void **state)
 	cluster_free(&c);
 }
 
+/* A node without any seed counts as a hub, as does a branch until its names resolve. */
+static void a_branch_that_lacked_its_seeds_was_no_hub(void **state)
+{
+	struct cluster *c = mesh_running(2, 0, 1);
+	struct kith_node *n = cluster_node(c, SHOP);
+
+	(void)state;
+	assert_int_equal(kith_node_set_seeds(n, cluster_clock(c, SHOP), NULL, 0), 0);
+	cluster_run(c, 2 * S);
+	assert_true(kith_node_is_hub(n, NULL));
+	cluster_cut_off(c, SHOP);
+	cluster_set_seeds(c, SHOP);
+	cluster_run(c, 2 * S);
+	assert_false(kith_mesh_self_was_hub(n));
+	cluster_free(&c);
+}
+
 static bool has_reached(struct cluster *c, uint32_t from, uint32_t to)
 {
 	return kith_node_has_reached(cluster_node(c, from), &c->nodes[to].mid);
@@ -152,6 +169,7 @@ int main(void)
 		cmocka_unit_test(a_branch_that_started_alone_makes_no_hub_ready),
 		cmocka_unit_test(a_hub_without_its_seed_address_does_not_start_alone),
 		cmocka_unit_test(a_hub_that_has_lost_its_seed_address_keeps_its_role),
+		cmocka_unit_test(a_branch_that_lacked_its_seeds_was_no_hub),
 		cmocka_unit_test(a_restart_keeps_which_members_were_reached),
 	};
 

@@ -73,7 +73,7 @@ bool kith_mesh_self_is_hub(const struct kith_node *n)
 
 bool kith_mesh_self_was_hub(const struct kith_node *n)
 {
-	return n->mesh->is_hub || n->mesh->was_hub;
+	return n->mesh->was_hub;
 }
 
 void kith_mesh_restore_hub(struct kith_node *n)
@@ -81,9 +81,18 @@ void kith_mesh_restore_hub(struct kith_node *n)
 	n->mesh->was_hub = n->mesh->is_partial;
 }
 
+/* Stricter than is_hub, which also holds for a branch that has no seeds yet. */
+static bool advertises_seed(const struct kith_node *n)
+{
+	for (uint8_t i = 0; i < n->own->body.addr_count; i++)
+		if (n->peer_hooks->is_seed_address(n, &n->own->body.addrs[i]))
+			return true;
+	return false;
+}
+
 void kith_mesh_renew_role(struct kith_node *n)
 {
-	n->mesh->was_hub = n->mesh->is_hub;
+	n->mesh->was_hub = n->mesh->is_partial && advertises_seed(n);
 }
 
 bool kith_mesh_lacks_hub(const struct kith_node *n)
@@ -127,8 +136,7 @@ static void survey(struct kith_node *n)
 			expects_hub = true;
 	}
 	m->is_hub = kith_mesh_is_hub(n, n->own->peer);
-	/* A lone node also counts as a hub until it gets its seeds. */
-	m->was_hub |= m->is_hub && m->neighbours_up > 1;
+	m->was_hub |= advertises_seed(n);
 	m->lacks_hub = needs_hub && !expects_hub;
 	kith_mesh_judge_branch(n);
 	kith_isolation_judge_soon(n);

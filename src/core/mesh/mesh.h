@@ -23,8 +23,8 @@ void kith_mesh_start(struct kith_node *n);
 void kith_mesh_set_partial(struct kith_node *n, bool is_partial);
 bool kith_mesh_is_partial(const struct kith_node *n);
 bool kith_mesh_self_is_hub(const struct kith_node *n);
-/* Returns whether the node is a hub, or has not synchronised since it was one. The snapshot keeps
- * this, because the interface with the seed address may go early and come late. */
+/* Returns whether the node advertises a seed, or has not synchronised since it did. The snapshot
+ * keeps this, because the interface with the seed address may go early and come late. */
 bool kith_mesh_self_was_hub(const struct kith_node *n);
 void kith_mesh_restore_hub(struct kith_node *n);
 /* Call it after each sync. */
