@@ -8,7 +8,7 @@ enum { KEPT = 3 * STABILITY_WINDOW + 1 };
 
 struct window {
 	uint64_t detection_bytes_per_s, payload_bytes_per_s;
-	bool is_lossless, is_lossy, is_slow, is_recovered;
+	bool is_light, is_lossy, is_slow, is_recovered;
 };
 
 /* Returns the window that ended `back` windows ago; all zero if the process is too young. */
@@ -29,7 +29,7 @@ static struct window window_of(const struct stability *s, uint64_t back)
 		.detection_bytes_per_s =
 			(to->detection_bytes - from->detection_bytes) * KITH_SECOND / us,
 		.payload_bytes_per_s = (to->payload_bytes - from->payload_bytes) * KITH_SECOND / us,
-		.is_lossless = dropped == 0,
+		.is_light = 4 * dropped <= datagrams,
 		.is_lossy = datagrams >= STABILITY_LEAST_DATAGRAMS && 3 * dropped > datagrams,
 		.is_slow = 3 * (dropped + to->delayed - from->delayed) > datagrams,
 		.is_recovered = from->is_recovered && to->is_recovered,
@@ -45,10 +45,10 @@ void stability_add(struct stability *s, uint32_t host, const struct stability_sa
 
 	s->samples[s->count++ % KEPT] = *sample;
 	last = window_of(s, 0);
-	if (last.is_lossless)
-		s->lossless_at = s->count;
+	if (last.is_light)
+		s->light_at = s->count;
 	/* The retries in the first second of a loss can outnumber a whole window at rest. */
-	if (s->count - s->lossless_at >= KEPT - 1 && last.is_lossy && window_of(s, 1).is_lossy &&
+	if (s->count - s->light_at >= KEPT - 1 && last.is_lossy && window_of(s, 1).is_lossy &&
 	    window_of(s, 2).is_lossy)
 		ceiling = STABILITY_LOSSY_BYTES_PER_S;
 	ceiling += (uint64_t)sample->served * STABILITY_SERVED_BYTES_PER_S;

@@ -40,7 +40,7 @@ struct stability_sample {
 struct stability {
 	struct stability_sample samples[3 * STABILITY_WINDOW + 1]; /* a ring */
 	uint64_t count;
-	uint64_t lossless_at; /* the count at the end of the last window without any drop */
+	uint64_t light_at; /* the count at the end of the last window with up to 25 % loss */
 };
 
 /* Adds a sample of the host, and calls `fail` for each invariant that it breaks. */

@@ -83,22 +83,29 @@ static void a_few_dropped_datagrams_are_no_lasting_loss(void **state)
 	assert_int_equal(broken_after_few(10), CHECKER_CEILING);
 }
 
-static void the_lower_ceiling_begins_after_two_windows_of_loss(void **state)
+/* Before the heavy loss, the host sends 5 datagrams a second and loses this many of them. */
+static int seconds_until_the_lower_ceiling(unsigned light_drops)
 {
 	struct stability_sample sum = {.missing = UINT32_MAX};
 	struct stability s = {0};
 	int seen = NONE, lossy_s = -60;
 
-	(void)state;
 	while (seen == NONE && lossy_s++ < 60) {
 		sum.now += KITH_SECOND;
-		sum.datagrams += lossy_s > 0 ? 50 : 2;
-		sum.dropped += lossy_s > 0 ? 40 : 0;
+		sum.datagrams += lossy_s > 0 ? 50 : 5;
+		sum.dropped += lossy_s > 0 ? 40 : light_drops;
 		sum.detection_bytes += lossy_s > 0 ? 9000 : 0;
 		stability_add(&s, HOST, &sum, on_broken, &seen);
 	}
 	assert_int_equal(seen, CHECKER_CEILING);
-	assert_int_equal(lossy_s, 3 * STABILITY_WINDOW);
+	return lossy_s;
+}
+
+static void the_lower_ceiling_begins_after_two_windows_of_loss(void **state)
+{
+	(void)state;
+	assert_int_equal(seconds_until_the_lower_ceiling(0), 3 * STABILITY_WINDOW);
+	assert_int_equal(seconds_until_the_lower_ceiling(1), 3 * STABILITY_WINDOW);
 }
 
 static void a_recovered_host_is_at_rest_and_complete(void **state)
