@@ -115,6 +115,7 @@ SKIP = {
     "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
         "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
     ".*(docker|podman) ": "needs a container engine",
+    "systemctl edit ": "opens an editor",
     "conntrack ": "needs a NAT; case_dead_flows.py runs it",
     r"(\w+=\S+ )*sh contrib/check|make check": "runs this test",
     "sh contrib/compare-consul": "needs Consul and about half an hour",

@@ -114,8 +114,8 @@ def private_mb(host):
 def require_whole(stars, when):
     for star in stars:
         if becomes_true(star.is_whole, BOUND_S, gap_s=1) is None:
-            sys.exit(f"compare-nebula: the star '{star.name}' lacks a host {when}; the last branch logs:\n" +
-                     star.hosts[-1].log_tail())
+            sys.exit(f"compare-nebula: the star '{star.name}' lacks a host {when}; "
+                     f"the last branch logs:\n{star.hosts[-1].log_tail()}")
 
 
 def summary(values, decimals=0):
@@ -138,8 +138,9 @@ def measure(lab, options):
         month_mb[host] = (last_bytes - first_bytes) / (last_at - first_at) * MONTH_S / 1e6
     require_whole(stars, "at the end")
     rows = [("median (worst)", "branch, MB/month", "hub, MB/month", "branch's private MB")]
-    rows += [(star.name, summary(map(month_mb.get, star.branches)), summary(map(month_mb.get, star.hubs)),
-              summary(map(private_mb, star.branches), 1)) for star in stars]
+    rows += [(star.name, summary(map(month_mb.get, star.branches)),
+              summary(map(month_mb.get, star.hubs)), summary(map(private_mb, star.branches), 1))
+             for star in stars]
     for name, *cells in rows:
         print(name.ljust(20), *(cell.rjust(20) for cell in cells), sep="")
     return "\n".join(sorted(nat.failures(lab))) or 0
