@@ -176,8 +176,23 @@ enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_chang
 
 /* --- the members --- */
 
+/* kithd sorts the members by its newest list, so their groups prove nothing about another. */
+static enum kith_exit ask_progress(struct kith_hub_change *x, const struct kith_hub_list *list)
+{
+	char hex[2 * KITH_HUB_LIST_MAX + 1];
+
+	if (ask(x, NULL) != KITH_EXIT_YES)
+		return x->asking.failure.exit;
+	kith_hex_write(list->bytes, list->len, hex);
+	if (strcmp(hex, kith_reply_text(&x->progress, x->progress.root, "list", "")) == 0)
+		return KITH_EXIT_YES;
+	return kith_cli_fail(&x->asking, KITH_EXIT_REFUSED, "superseded",
+			     "keep all hubs running, and agree on one list with its signer",
+			     "a newer list of hubs has replaced this one meanwhile");
+}
+
 /* The time limit starts again with each member that follows, because a large cluster takes longer. */
-static enum kith_exit await_members(struct kith_hub_change *x)
+static enum kith_exit await_members(struct kith_hub_change *x, const struct kith_hub_list *list)
 {
 	int64_t moved_ms = kith_now_ms();
 	uint64_t most = 0;
@@ -195,10 +210,35 @@ static enum kith_exit await_members(struct kith_hub_change *x)
 		if (kith_now_ms() - moved_ms >= patience_ms)
 			break;
 		(void)poll(NULL, 0, POLL_MS);
-		if (ask(x, NULL) != KITH_EXIT_YES)
+		if (ask_progress(x, list) != KITH_EXIT_YES)
 			return x->asking.failure.exit;
 	}
 	return KITH_EXIT_YES;
+}
+
+static bool is_admitted_before_hubs(void *log, const struct kith_signed_entry *host)
+{
+	return host->first_number <= ((const struct kith_signed *)log)->hubs_number;
+}
+
+/* A host that was admitted after the list has that list in its identity file. A pool's log can be
+ * very long, and has only the hosts of tickets. */
+static enum kith_exit find_unlisted(struct kith_hub_change *x, const struct kith_hub_list *list)
+{
+	struct kith_signed log = {.all = NULL};
+	struct kith_unlisted_search search = {
+		.signer = &x->view, .log = &log, .author = &x->view.chain.own, .ctx = &log};
+	char hubs[KITH_HUB_TEXT_MAX + 1];
+	enum kith_exit got = x->view.chain.is_pool
+				     ? KITH_EXIT_YES
+				     : kith_signed_read(&x->asking, x->view.file, &log);
+
+	if (strcmp(log.hubs, kith_hub_list_text(list, hubs)) == 0)
+		search.concerns = is_admitted_before_hubs;
+	if (got == KITH_EXIT_YES)
+		got = kith_unlisted_ask(&x->asking, search, &x->unlisted);
+	kith_signed_fini(&log);
+	return got;
 }
 
 static uint64_t count_lagging(const struct kith_hub_change *x)
@@ -212,10 +252,15 @@ static bool is_alone(const struct kith_hub_change *x)
 	return count_of(x, "following") + count_lagging(x) <= 1;
 }
 
-static bool may_stop_former(const struct kith_hub_change *x)
+static bool do_members_follow(const struct kith_hub_change *x)
 {
 	return x->is_published && count_lagging(x) == 0 && !is_alone(x) &&
 	       !is_reported(x, "may_be_cut_off");
+}
+
+static bool may_stop_former(const struct kith_hub_change *x)
+{
+	return do_members_follow(x) && x->unlisted.count == 0;
 }
 
 static bool lacks_second_hub(const struct kith_hub_change *x)
@@ -237,11 +282,12 @@ static void report(struct kith_cli *c, struct kith_hub_change *x)
 		if (count_of(x, lagging_groups[i]) > 0)
 			kith_cli_say(c, "  %s: %s", labels[i],
 				     kith_rotation_names(&x->progress, lagging_groups[i], names));
+	kith_unlisted_say(c, &x->unlisted);
 	if (!is_reported(x, "is_proven"))
 		kith_cli_say(c, "None of these hubs answers yet. Admit them, or correct the list.");
 	if (is_reported(x, "may_be_cut_off"))
 		kith_cli_say(c, "This kithd may be cut off, so it may not list all members.");
-	if (may_stop_former(x) && lacks_second_hub(x))
+	if (do_members_follow(x) && lacks_second_hub(x))
 		kith_cli_say(
 			c,
 			"Only one hub runs at these addresses. Check the others in kith status.");
@@ -252,8 +298,8 @@ static void report(struct kith_cli *c, struct kith_hub_change *x)
 			     "This kithd knows no other member. If there are others, repeat this\n"
 			     "command with --via root@FORMER_HUB.");
 	else
-		kith_cli_say(c,
-			     "Keep a former hub until kith status no longer reports hubs_differ.");
+		kith_cli_say(c, "Keep a former hub until a repeat of this command lets it stop.\n"
+				"Revoke each host that will not return.");
 }
 
 enum kith_exit kith_hub_change_publish(struct kith_cli *c, struct kith_hub_change *x,
@@ -271,7 +317,9 @@ enum kith_exit kith_hub_change_publish(struct kith_cli *c, struct kith_hub_chang
 		return kith_cli_append(c, "; %s has the new hubs", x->view.file->path);
 	}
 	x->is_published = true;
-	if (await_members(x) != KITH_EXIT_YES)
+	/* The last answer counts a host that has returned during the search. */
+	if (await_members(x, list) != KITH_EXIT_YES || find_unlisted(x, list) != KITH_EXIT_YES ||
+	    ask_progress(x, list) != KITH_EXIT_YES)
 		return pass_failure(c, x);
 	report(c, x);
 	return KITH_EXIT_YES;
@@ -292,11 +340,13 @@ void kith_hub_change_write(struct kith_hub_change *x, struct kith_answer *an)
 			kith_write_text(&an->w, kith_reply_word(&x->progress, name, "?"));
 	}
 	kith_write_end(&an->w);
+	kith_unlisted_write(&x->unlisted, an);
 }
 
 void kith_hub_change_close(struct kith_hub_change *x)
 {
 	kith_reply_fini(&x->progress);
+	kith_unlisted_fini(&x->unlisted);
 	kith_signer_close(&x->view);
 	kith_ssh_close(&x->asking);
 }

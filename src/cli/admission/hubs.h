@@ -10,8 +10,7 @@
 #ifndef KITH_CLI_HUBS_H
 #define KITH_CLI_HUBS_H
 
-#include "cli/admission/signer/signer.h"
-#include "cli/common/answer.h"
+#include "cli/admission/signer/unlisted.h"
 #include "cli/host/ssh.h"
 
 /* The caller zeroes it. */
@@ -22,6 +21,7 @@ struct kith_hub_change {
 	struct kith_reply progress; /* the last answer to kith.hubs */
 	bool is_named;		    /* the kithd must take the list, as with --via or --socket */
 	bool has_kithd;		    /* a kithd of this cluster, with a partial mesh, has answered */
+	struct kith_unlisted unlisted;
 	bool is_published;
 	bool is_signer; /* the file may sign hubs */
 };
@@ -33,7 +33,8 @@ enum kith_exit kith_hub_change_open(struct kith_cli *c, const struct kith_args *
  * sign gets the cluster's list instead, and refuses `has_new_seeds`. */
 enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_change *x,
 				       struct kith_authority_file *f, bool has_new_seeds);
-/* Hands the list to kithd, waits for the running members, and reports those that lag. */
+/* Hands the list to kithd, waits for the running members, and reports those that lag.
+ * REFUSED: another list has replaced it meanwhile. */
 enum kith_exit kith_hub_change_publish(struct kith_cli *c, struct kith_hub_change *x,
 				       const struct kith_hub_list *list);
 void kith_hub_change_write(struct kith_hub_change *x, struct kith_answer *an);

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/admission/file/admit_io.h"
 #include "cli/admission/file/vouch.h"
+#include "cli/admission/signer/unlisted.h"
 
 #include <time.h>
 
@@ -96,14 +97,15 @@ static void list_signers(struct signers *s, const struct kith_signer *known)
 	}
 }
 
-static void explain(struct kith_cli *c, struct kith_reply *progress, const char *id,
-		    uint32_t grace_until_s)
+static void explain(struct kith_cli *c, struct kith_reply *progress,
+		    const struct kith_unlisted *unlisted, const char *id, uint32_t grace_until_s)
 {
 	char date[KITH_DATE_TEXT], names[KITH_ROTATION_NAMES_TEXT];
 
 	kith_cli_say(c, "The cluster key is %s.", id);
 	if (*kith_rotation_names(progress, "absent", names) != '\0')
 		kith_cli_say(c, "Absent: %s", names);
+	kith_unlisted_say(c, unlisted);
 	if (grace_until_s != 0)
 		kith_cli_say(c,
 			     "Until %s, a host with the former key and a valid certificate gets "
@@ -123,12 +125,20 @@ enum kith_exit kith_rotation_report(struct kith_cli *c, const struct kith_signer
 {
 	struct kith_value_walk walk =
 		kith_value_walk(kith_reply_get(progress->root, "absent.names"));
+	const struct kith_unlisted_search search = {
+		.signer = known, .log = &known->log, .author = &known->chain.own};
+	struct kith_unlisted unlisted = {.all = NULL};
 	char id[KITH_KEY_ID_TEXT];
 	struct kith_answer answer;
 	struct kith_value name;
 
 	kith_key_id(key, id);
-	explain(c, progress, id, a->keys[1].grace_until_s);
+	if (kith_unlisted_ask(c, search, &unlisted) != KITH_EXIT_YES) {
+		kith_unlisted_fini(&unlisted);
+		c->failure.outcome = "done";
+		return kith_cli_append(c, "; the cluster key is now %s", id);
+	}
+	explain(c, progress, &unlisted, id, a->keys[1].grace_until_s);
 	kith_answer_init(&answer, true);
 	kith_answer_text(&answer, "id", id);
 	if (a->keys[1].grace_until_s != 0)
@@ -143,6 +153,8 @@ enum kith_exit kith_rotation_report(struct kith_cli *c, const struct kith_signer
 	while (kith_value_next(&walk, &name))
 		kith_write_text(&answer.w, kith_reply_word(progress, name, "?"));
 	kith_write_end(&answer.w);
+	kith_unlisted_write(&unlisted, &answer);
+	kith_unlisted_fini(&unlisted);
 	kith_write_key_array(&answer.w, "signers");
 	list_signers(&(struct signers){.c = c, .answer = &answer}, known);
 	kith_write_end(&answer.w);

@@ -12,6 +12,7 @@
 #include "cli/admission/signer/gate.h"
 #include "cli/admission/signer/current_scope.h"
 #include "cli/admission/signer/former_scope.h"
+#include "cli/admission/signer/unlisted.h"
 #include "cli/admission/log/issued.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/renewer_dates.h"
@@ -55,6 +56,7 @@ struct run {
 	struct kith_chain *chain; /* the signer's */
 	struct kith_vouching scope; /* the file's, but it ends with the cluster's path to it */
 	struct kith_listed_ids listed; /* all members; empty if the command names some */
+	struct kith_unlisted unlisted; /* of --all */
 	struct kith_confirm confirm;
 	kith_limit_set widened; /* by --install */
 	unsigned long within_days;
@@ -90,17 +92,6 @@ static void add_services(const struct run *r, const char *flag, struct kith_text
 	}
 }
 
-/* Whoever gives --service to a host that has all those services most likely meant to restrict it. */
-static void warn_not_narrowed(const struct run *r, const struct kith_certificate *old,
-			      const char *asked)
-{
-	if (*asked != '\0' && kith_globs_cover(old->roles, asked) && !kith_globs_cover(asked, old->roles))
-		fprintf(r->c->err,
-			"kith: warning: --service only adds, so %s may still register '%s'\n"
-			"      To restrict it, use --only-service.\n",
-			old->name, old->roles);
-}
-
 /* Sets the dates of an automatic renewal, and returns whether it is due. */
 static bool set_auto_dates(const struct run *r, const struct kith_certificate *old, struct kith_admit *m)
 {
@@ -124,7 +115,7 @@ static enum kith_exit merge(const struct run *r, const struct kith_certificate *
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	warn_not_narrowed(r, old, s->services);
+	kith_limits_warn_not_narrowed(r->c, old, s->services);
 	kith_text_init(&t, s->services, sizeof(s->services));
 	kith_text_str(&t, (old->rights & KITH_RIGHT_SERVICE) != 0 && !replaces ? old->roles : "");
 	add_services(r, replaces ? "only-service" : "service", &t);
@@ -196,17 +187,20 @@ static enum kith_exit sign(struct run *r, const struct kith_listed *old, struct 
 	return got;
 }
 
-/* Adds the log's entries for the hosts, which are known only now. */
+/* Adds the log's entries for the hosts, which are known only now. --all also names the forgotten
+ * hosts, except those in a pool's log, which are a ticket's. */
 static enum kith_exit complete_view(struct run *r)
 {
 	struct kith_signer *s = r->signer;
+	const bool skips_unlisted = r->is_auto || r->chain->is_pool;
 	struct kith_vouching any = {.name = "*", .until = r->scope.until};
 	enum kith_exit got;
 
 	(void)kith_current_scope_fit(s, false, &any);
 	r->scope.until = any.until;
 	kith_signed_fini(&s->log);
-	got = kith_signed_read_hosts(r->c, s->file, r->listed.all, r->listed.count, &s->log);
+	got = kith_signed_read_hosts(r->c, s->file, skips_unlisted ? r->listed.all : NULL, r->listed.count,
+				     &s->log);
 	kith_chain_apply_log(r->chain, &s->log, NULL);
 	return got;
 }
@@ -296,12 +290,20 @@ static bool is_auto_due(struct run *r, const struct kith_listed *m)
 	return false;
 }
 
+static bool ends_soon(const struct run *r, const struct kith_certificate *cert)
+{
+	return r->within_days == 0 ||
+	       (int64_t)cert->not_after - time(NULL) <= (int64_t)r->within_days * DAY_S;
+}
+
 static bool is_due(struct run *r, const struct kith_listed *m)
 {
-	if (r->is_auto)
-		return is_auto_due(r, m);
-	return r->within_days == 0 ||
-	       (int64_t)m->cert.not_after - time(NULL) <= (int64_t)r->within_days * DAY_S;
+	return r->is_auto ? is_auto_due(r, m) : ends_soon(r, &m->cert);
+}
+
+static bool is_unlisted_due(void *run, const struct kith_signed_entry *host)
+{
+	return !((const struct run *)run)->chain->is_pool && ends_soon(run, &host->cert);
 }
 
 /* Sends the member a new certificate if one is due, or else an earlier one that it has not stored. */
@@ -373,6 +375,8 @@ static enum kith_exit renew_members(struct run *r)
 {
 	enum kith_exit got = r->is_all ? kith_delivery_list(r->c, false, &r->listed) : KITH_EXIT_YES;
 	const size_t room = (size_t)r->a->operand_count + r->listed.count;
+	const struct kith_unlisted_search search = {r->signer,  &r->signer->log, &r->chain->own,
+						    &r->listed, is_unlisted_due, r};
 
 	if (got == KITH_EXIT_YES && r->is_all && !kith_signer_reaches_cluster(r->signer))
 		got = kith_cli_fail(r->c, KITH_EXIT_CONFIG, "authority", "check --authority and KITH_VIA",
@@ -381,6 +385,8 @@ static enum kith_exit renew_members(struct run *r)
 		got = kith_delivery_refuse_partial(r->c);
 	if (got == KITH_EXIT_YES)
 		got = complete_view(r);
+	if (got == KITH_EXIT_YES && r->is_all && !r->is_auto)
+		got = kith_unlisted_find(r->c, &search, &r->unlisted);
 	r->sent = got == KITH_EXIT_YES ? calloc(room + 1, sizeof(*r->sent)) : NULL;
 	if (got == KITH_EXIT_YES && r->sent == NULL)
 		got = kith_cli_fail_errno(r->c, ENOMEM, NULL, "cannot renew %zu certificates", room);
@@ -453,10 +459,14 @@ static enum kith_exit report(struct run *r)
 			     d->member.cert.name, date);
 	}
 	kith_write_end(&an.w);
+	kith_unlisted_write(&r->unlisted, &an);
+	kith_unlisted_say(r->c, &r->unlisted);
+	if (r->unlisted.count > 0)
+		kith_cli_say(r->c, "Repeat the command after their return, or revoke those that are gone.");
 	if (r->skipped > 0)
 		kith_cli_say(r->c, "%zu not renewed: each needs its own authority's file, or a new ticket",
 			     r->skipped);
-	else if (r->count == 0 && got == KITH_EXIT_YES)
+	else if (r->count == 0 && r->unlisted.count == 0 && got == KITH_EXIT_YES)
 		kith_cli_say(r->c, r->is_auto ? "no live member needs renewal" : "no certificate needs renewal");
 	if (got == KITH_EXIT_YES && r->c->json)
 		return kith_answer_print(&an, r->c);
@@ -522,6 +532,7 @@ static enum kith_exit renew_with(struct kith_cli *c, const struct kith_args *a,
 	if (got == KITH_EXIT_YES)
 		got = kith_args_has(a, "file") ? to_file(&r) : by_cluster(&r);
 	kith_confirm_fini(&r.confirm);
+	kith_unlisted_fini(&r.unlisted);
 	free(r.listed.all);
 	free(r.sent);
 	return got;

@@ -246,6 +246,7 @@ static enum kith_exit print_json(struct kith_cli *c, bool is_ticket, const struc
 		kith_write_keyn(&an.w, (const char *)key.p, key.len);
 		kith_write_value(&an.w, value);
 	}
+	kith_unlisted_write(&t->impact.unlisted, &an);
 	kith_answer_text(&an, "advice", advice);
 	free(advice);
 	return kith_answer_print(&an, c);

@@ -155,3 +155,15 @@ void kith_limits_print(struct kith_cli *c, const struct kith_vouching *scope)
 	kith_cli_say(c, "  scope: %s",
 		     kith_limits_text(kith_limits_of_scope(scope), ~hidden, text));
 }
+
+/* Whoever gives --service to a host that has all those services most likely meant to restrict it. */
+void kith_limits_warn_not_narrowed(struct kith_cli *c, const struct kith_certificate *old,
+				   const char *asked)
+{
+	if (*asked != '\0' && kith_globs_cover(old->roles, asked) &&
+	    !kith_globs_cover(asked, old->roles))
+		fprintf(c->err,
+			"kith: warning: --service only adds, so %s may still register '%s'\n"
+			"      To restrict it, use --only-service.\n",
+			old->name, old->roles);
+}

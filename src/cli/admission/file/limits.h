@@ -38,5 +38,8 @@ kith_limit_set kith_limits_warn(struct kith_cli *c, const char *name, struct kit
 void kith_limits_write(kith_limit_set set, struct kith_answer *an);
 /* Prints a whole scope. */
 void kith_limits_print(struct kith_cli *c, const struct kith_vouching *scope);
+/* Warns if the patterns of --service are narrower than those that the host has already. */
+void kith_limits_warn_not_narrowed(struct kith_cli *c, const struct kith_certificate *old,
+				   const char *asked);
 
 #endif

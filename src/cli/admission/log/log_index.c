@@ -34,6 +34,10 @@ static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	struct kith_signed *log = ctx;
 	struct kith_signed_entry e = {.kind = read_kind(words[WHAT]), .number = log->count};
 
+	if (strcmp(words[WHAT], "hubs") == 0) {
+		snprintf(log->hubs, sizeof(log->hubs), "%s", words[NAME]);
+		log->hubs_number = log->count;
+	}
 	if (log->count == log->room) {
 		struct kith_signed_entry *more =
 			reallocarray(log->all, 2 * log->room + 16, sizeof(e));
@@ -45,6 +49,7 @@ static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 		log->room = 2 * log->room + 16;
 	}
 	e.signed_as = e.kind;
+	e.first_number = strcmp(words[WHAT], "renewed") != 0 ? e.number + 1 : 0;
 	e.delegation.len = sizeof(e.delegation.bytes);
 	if (kith_base64_read(words[RECORD], e.delegation.bytes, &e.delegation.len) != 0)
 		e.delegation.len = 0;
@@ -77,6 +82,7 @@ static void supersede(struct kith_signed_entry *e, struct kith_signed_entry late
 {
 	if (e->kind == KITH_SIGNED_ENDED)
 		return;
+	later.first_number = e->first_number;
 	if (later.kind != KITH_SIGNED_ENDED)
 		*e = later;
 	e->kind = later.kind;

@@ -7,6 +7,7 @@
 #ifndef KITH_CLI_LOG_INDEX_H
 #define KITH_CLI_LOG_INDEX_H
 
+#include "base/hub_list.h"
 #include "cli/admission/file/admit.h"
 
 enum kith_signed_kind {
@@ -22,7 +23,8 @@ struct kith_signed_entry {
 	enum kith_signed_kind signed_as; /* its kind before it was ended, if the log has that */
 	struct kith_vouching_line delegation; /* empty for a host, and in older logs */
 	size_t number;
-	bool has_rights; /* older releases logged none; `cert` then has the default ones */
+	size_t first_number; /* of its admission, from 1; 0 if the log begins with its renewal */
+	bool has_rights;     /* older releases logged none; `cert` then has the default ones */
 	struct kith_certificate cert; /* without keys; its serial is the second of signing */
 };
 
@@ -30,7 +32,9 @@ struct kith_signed {
 	struct kith_signed_entry *all; /* owned; sorted by id */
 	size_t count, room;
 	bool is_short_of_memory, is_damaged;
-	struct kith_mid *hosts; /* sorted; only during kith_signed_read_hosts() */
+	char hubs[KITH_HUB_TEXT_MAX + 1]; /* the last logged list, or "" */
+	size_t hubs_number;		  /* the count of entries before that list */
+	struct kith_mid *hosts;		  /* sorted; only during kith_signed_read_hosts() */
 	size_t host_count;
 };
 

@@ -49,6 +49,11 @@ bool kith_delegation_beats(const struct kith_delegation *a, const struct kith_de
 						: a->signed_s > b->signed_s;
 }
 
+bool kith_delegation_is_renewer_of(const struct kith_delegation *d, const struct kith_mid *parent)
+{
+	return d->scope.flags == 0 && kith_same_id(&d->by, parent);
+}
+
 /* As in the core, a retired authority carries only its heir. */
 static bool carries(const struct kith_delegation *d, const struct kith_chain_path *below)
 {

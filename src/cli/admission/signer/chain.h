@@ -54,6 +54,7 @@ struct kith_chain_path {
 bool kith_delegation_read(const struct kith_vouching_line *line, struct kith_delegation *d);
 /* Returns whether members prefer `a` to `b`: it lasts longer, or as long and is signed later. */
 bool kith_delegation_beats(const struct kith_delegation *a, const struct kith_delegation *b);
+bool kith_delegation_is_renewer_of(const struct kith_delegation *d, const struct kith_mid *parent);
 
 /* Reads an answer to kith.authorities, which may be empty, and drops what does not verify. */
 enum kith_exit kith_chain_read(struct kith_cli *c, const struct kith_authority_file *file,

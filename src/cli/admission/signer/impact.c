@@ -17,6 +17,7 @@ void kith_impact_init(struct kith_impact *x, const struct kith_signer *signer)
 void kith_impact_fini(struct kith_impact *x)
 {
 	free(x->hits);
+	kith_unlisted_fini(&x->unlisted);
 }
 
 static bool is_hit(const struct kith_impact *x, const struct kith_certificate *cert)
@@ -56,23 +57,19 @@ static struct kith_hit *add_hit(struct kith_impact *x, const struct kith_mid *id
 	return hit;
 }
 
-/* Sets the member's place in `is_listed`, which has one for each entry of the log. */
-static enum kith_exit examine(struct kith_cli *c, struct kith_impact *x, const char *id,
-			      const struct kith_signed *log, bool *is_listed)
+/* Zeroes *id if kithd has forgotten the member meanwhile. */
+static enum kith_exit examine(struct kith_cli *c, struct kith_impact *x, struct kith_mid *id)
 {
-	const struct kith_signed_entry *entry;
 	struct kith_listed m;
-	const enum kith_exit got = kith_delivery_find(c, id, &m);
+	const enum kith_exit got = kith_delivery_find(c, KITH_HEX(id), &m);
 
-	if (got == KITH_EXIT_NO) { /* forgotten meanwhile */
+	if (got == KITH_EXIT_NO) {
 		memset(&c->failure, 0, sizeof(c->failure));
+		memset(id, 0, sizeof(*id));
 		return KITH_EXIT_YES;
 	}
 	if (got != KITH_EXIT_YES)
 		return got;
-	entry = kith_signed_find(log, &m.mid);
-	if (entry != NULL)
-		is_listed[entry - log->all] = true;
 	if (is_hit(x, &m.cert))
 		add_hit(x, &m.mid, m.cert.name, m.state)->serial = m.cert.serial;
 	else if (m.is_pending && may_former_be_hit(x, &m.cert))
@@ -80,40 +77,57 @@ static enum kith_exit examine(struct kith_cli *c, struct kith_impact *x, const c
 	return KITH_EXIT_YES;
 }
 
-static void examine_unlisted(struct kith_impact *x, const struct kith_signed_entry *entry,
-			     const struct kith_mid *issuer)
-{
-	const struct kith_signed_entry *by_signer = kith_signed_find(&x->signer->log, &entry->id);
-	struct kith_certificate cert = entry->cert;
+struct logged {
+	struct kith_impact *impact;
+	const struct kith_mid *issuer;
+};
 
-	memcpy(cert.issuer, issuer->b, sizeof(cert.issuer));
-	if (entry->kind == KITH_SIGNED_HOST && cert.not_after > (int64_t)time(NULL) &&
-	    is_hit(x, &cert) && (by_signer == NULL || by_signer->kind != KITH_SIGNED_ENDED))
-		add_hit(x, &entry->id, cert.name, "not listed");
+/* Only the logged certificate makes a hit. A renewer's is a guess, so its host is only named. */
+static bool examine_unlisted(void *ctx, const struct kith_signed_entry *host)
+{
+	const struct logged *logged = ctx;
+	struct kith_impact *x = logged->impact;
+	const struct kith_chain *chain = &x->signer->chain;
+	struct kith_certificate cert = host->cert;
+
+	memcpy(cert.issuer, logged->issuer->b, sizeof(cert.issuer));
+	if (cert.not_after > (int64_t)time(NULL) && is_hit(x, &cert)) {
+		add_hit(x, &host->id, cert.name, "not listed");
+		return true;
+	}
+	cert.not_after = 0;
+	for (const struct kith_delegation *d = chain->all; d < chain->all + chain->count; d++) {
+		memcpy(cert.issuer, d->id.b, sizeof(cert.issuer));
+		if (kith_delegation_is_renewer_of(d, logged->issuer) && is_hit(x, &cert))
+			return true;
+	}
+	return false;
 }
 
 enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
 				const struct kith_signed *log, const struct kith_mid *issuer)
 {
-	bool *is_listed = calloc(log->count + 1, sizeof(*is_listed));
 	struct kith_listed_ids ids = {.all = NULL};
+	const struct kith_unlisted_search search = {.signer = x->signer,
+						    .log = log,
+						    .author = issuer,
+						    .listed = &ids,
+						    .concerns = examine_unlisted,
+						    .ctx = &(struct logged){x, issuer}};
 	enum kith_exit got =
 		x->signer->known.is_complete ? kith_delivery_list(c, true, &ids) : KITH_EXIT_YES;
 
 	x->lacks_members = ids.is_partial;
 	x->hits = calloc(log->count + ids.count + 1, sizeof(*x->hits));
-	if (x->hits == NULL || is_listed == NULL) {
+	if (x->hits == NULL) {
 		free(ids.all);
-		free(is_listed);
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot examine the hosts");
 	}
 	for (size_t i = 0; got == KITH_EXIT_YES && i < ids.count; i++)
-		got = examine(c, x, KITH_HEX(&ids.all[i]), log, is_listed);
-	for (size_t i = 0; got == KITH_EXIT_YES && i < log->count; i++)
-		if (!is_listed[i])
-			examine_unlisted(x, &log->all[i], issuer);
+		got = examine(c, x, &ids.all[i]);
+	if (got == KITH_EXIT_YES)
+		got = kith_unlisted_find(c, &search, &x->unlisted);
 	free(ids.all);
-	free(is_listed);
 	return got;
 }
 
@@ -139,6 +153,7 @@ enum kith_exit kith_impact_check(struct kith_cli *c, const struct kith_impact *x
 			kith_text_str(&t, hit->name);
 		}
 	}
+	kith_unlisted_say(c, &x->unlisted);
 	if (x->lacks_members && !may_expel)
 		return kith_delivery_refuse_partial(c);
 	if (x->count == 0 || may_expel)
@@ -159,4 +174,5 @@ void kith_impact_write(const struct kith_impact *x, struct kith_answer *an)
 		kith_write_end(&an->w);
 	}
 	kith_write_end(&an->w);
+	kith_unlisted_write(&x->unlisted, an);
 }

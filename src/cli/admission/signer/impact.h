@@ -7,8 +7,7 @@
 #ifndef KITH_CLI_IMPACT_H
 #define KITH_CLI_IMPACT_H
 
-#include "cli/admission/signer/signer.h"
-#include "cli/common/answer.h"
+#include "cli/admission/signer/unlisted.h"
 
 struct kith_hit {
 	struct kith_mid id;
@@ -23,6 +22,7 @@ struct kith_impact {
 	bool lacks_members;    /* kithd is not ready, so `hits` may be incomplete */
 	struct kith_hit *hits; /* owned */
 	size_t count;
+	struct kith_unlisted unlisted; /* the forgotten hosts that are hit, or may be */
 };
 
 void kith_impact_init(struct kith_impact *x, const struct kith_signer *signer);
@@ -34,7 +34,7 @@ enum kith_exit kith_impact_find(struct kith_cli *c, struct kith_impact *x,
 /* Names the hosts on standard error. REFUSED: there are some, and `may_expel` is false. */
 enum kith_exit kith_impact_check(struct kith_cli *c, const struct kith_impact *x, bool may_expel,
 				 const char *hint);
-/* Adds the key "expelled". */
+/* Adds the key "expelled", and those of kith_unlisted_write(). */
 void kith_impact_write(const struct kith_impact *x, struct kith_answer *an);
 
 #endif

@@ -154,17 +154,20 @@ int kith_signer_key_place(const struct kith_signer *s, const uint8_t key[KITH_KE
 	return -1;
 }
 
+bool kith_signer_may_revoke(const struct kith_signer *s, const struct kith_mid *by,
+			    const struct kith_mid *issuer)
+{
+	return kith_chain_is_above(&s->current, by, issuer) ||
+	       !kith_chain_is_above(&s->current, NULL, by);
+}
+
 bool kith_signer_is_revoked(const struct kith_signer *s, const struct kith_mid *target,
 			    const struct kith_mid *issuer)
 {
-	for (size_t i = 0; i < s->revocation_count; i++) {
-		const struct kith_mid *by = &s->revocations[i].by;
-
+	for (size_t i = 0; i < s->revocation_count; i++)
 		if (kith_same_id(&s->revocations[i].target, target) &&
-		    (kith_chain_is_above(&s->current, by, issuer) ||
-		     !kith_chain_is_above(&s->current, NULL, by)))
+		    kith_signer_may_revoke(s, &s->revocations[i].by, issuer))
 			return true;
-	}
 	return false;
 }
 

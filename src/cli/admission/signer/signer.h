@@ -44,8 +44,11 @@ void kith_signer_close(struct kith_signer *s);
 bool kith_signer_reaches_cluster(const struct kith_signer *s);
 /* Returns the place of a cluster key in kithd's list, or -1. The first key sends. */
 int kith_signer_key_place(const struct kith_signer *s, const uint8_t key[KITH_KEY_LEN]);
-/* Returns whether kithd reports a revocation of `target` from `issuer`, from above it, or from
- * outside the chain, such as from the root that the signer replaces. */
+/* Returns whether `by` is `issuer`, above it, or outside the chain, such as the root that the
+ * signer replaces. */
+bool kith_signer_may_revoke(const struct kith_signer *s, const struct kith_mid *by,
+			    const struct kith_mid *issuer);
+/* Returns whether kithd reports a revocation of `target` from such a key. */
 bool kith_signer_is_revoked(const struct kith_signer *s, const struct kith_mid *target,
 			    const struct kith_mid *issuer);
 /* NO: `name` has found this member only as a prefix of its id, or as a ticket's host, and the log
