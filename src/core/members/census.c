@@ -4,6 +4,9 @@
 #include "base/digest.h"
 #include "base/list.h"
 
+/* One of two lasting hosts is not the local node, so it has answered over the network. */
+enum { LASTING_UP_MIN = 2 };
+
 /* The newest members of one name, each indexed by is_of_ticket; NULL: there is none. */
 struct namesakes {
 	const struct kith_life *failed[2], *successor[2];
@@ -82,24 +85,32 @@ static uint32_t ticket_shortfall(struct kith_heap *h, struct kith_life *lives, u
 uint32_t kith_census_missing(const struct kith_alloc *alloc, struct kith_life *lives,
 			     uint32_t count, bool clock_differs)
 {
-	uint32_t admitted_names = 0, ticket_names = 0, shortfall = UINT32_MAX;
+	uint32_t admitted_names = 0, ticket_names = 0, shortfall = UINT32_MAX, lasting_up = 0;
+	bool lacks_lasting = false;
 	struct kith_heap h;
 
 	kith_heap_init(&h, alloc);
 	if (!kith_heap_reserve(&h, count))
 		return UINT32_MAX;
-	for (struct kith_life *l = lives; l < lives + count; l++)
+	for (struct kith_life *l = lives; l < lives + count; l++) {
+		lasting_up += l->state == KITH_LIFE_UP && !l->is_transient;
 		if (l->state != KITH_LIFE_UNCONFIRMED)
 			kith_heap_set(&h, &l->order, (int64_t)(kith_digest_text(0, l->name) >> 2));
+	}
 	while (h.count > 0) {
 		const struct namesakes all = take_name(&h);
 
-		if (is_missing(&all, false))
+		if (is_missing(&all, false)) {
 			admitted_names++;
-		else if (is_missing(&all, true))
+			lacks_lasting = true;
+		} else if (is_missing(&all, true)) {
 			ticket_names++;
+			lacks_lasting |= !all.failed[true]->is_transient;
+		}
 	}
-	if (!clock_differs)
+	if (!lacks_lasting && lasting_up >= LASTING_UP_MIN)
+		shortfall = 0;
+	else if (!clock_differs)
 		shortfall = ticket_shortfall(&h, lives, count);
 	kith_heap_fini(&h);
 	return admitted_names + (shortfall < ticket_names ? shortfall : ticket_names);

@@ -5,6 +5,9 @@
  * A container without a volume is a new member after each crash. A name therefore counts once, and
  * not at all if a newer member has taken it. The hosts of tickets may also change their names, so
  * they count only as far as more of them once ran together than now.
+ *
+ * An autoscaler may end any number of transient hosts at once. They do not count at all while no
+ * lasting host is missing, and enough of those are up to show that the network works.
  */
 #ifndef KITH_CORE_CENSUS_H
 #define KITH_CORE_CENSUS_H
@@ -22,6 +25,7 @@ struct kith_life {
 	uint64_t serial;
 	int64_t end_unix_ms;	     /* the last sign of a failed member */
 	struct kith_heap_node order; /* zeroed by the caller */
+	bool is_transient;	     /* of a ticket, and its absence is not declared */
 };
 
 /* Returns the number of missing hosts, or UINT32_MAX without memory. If this host's clock differs

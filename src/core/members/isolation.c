@@ -68,6 +68,8 @@ static struct kith_life life_of(const struct kith_node *n, const struct kith_pee
 			      .serial = c->serial};
 	kith_us last_sign = p->since - DETECTION_US;
 
+	l.is_transient = l.is_of_ticket &&
+			 kith_member_body_absence(&p->record->body) == KITH_ABSENCE_MODE_AUTO;
 	if (talk != NULL && talk->heard != KITH_NEVER)
 		last_sign = kith_us_max(last_sign, talk->heard);
 	l.end_unix_ms = kith_wall_unix_ms(n) - (n->now - last_sign) / KITH_MS;

@@ -13,14 +13,17 @@ enum { ADMITTED, TICKET };
 
 static struct kith_life up(const char *name, bool is_of_ticket, uint64_t start_ms)
 {
-	return (struct kith_life){.name = name, .is_of_ticket = is_of_ticket, .serial = start_ms};
+	return (struct kith_life){.name = name,
+				  .is_of_ticket = is_of_ticket,
+				  .serial = start_ms,
+				  .is_transient = is_of_ticket};
 }
 
 static struct kith_life failed(const char *name, bool is_of_ticket, uint64_t start_ms,
 			       int64_t end_ms)
 {
-	return (struct kith_life){name, KITH_LIFE_FAILED, is_of_ticket, start_ms,
-				  .end_unix_ms = end_ms};
+	return (struct kith_life){name,	    KITH_LIFE_FAILED,	   is_of_ticket,
+				  start_ms, .end_unix_ms = end_ms, .is_transient = is_of_ticket};
 }
 
 static uint32_t missing(struct kith_life *lives, uint32_t count)
