@@ -62,6 +62,7 @@ ELSEWHERE = {
     **dict.fromkeys(("kith admit NAME%s --days 3650", "kith start -"),
                     ("tests/lab/case_user.py", 'printed(created, "each other host")')),
     "kith authority seeds ADDR": ("tests/lab/case_ssh.py", "kith authority seeds {lab"),
+    "kith authority seeds --mesh partial%s": ("tests/daemon/hubs.py", '"--mesh", "partial", "-a", copy'),
     "kith key rotate": ("tests/daemon/rotation.py", '"key", "rotate"'),
     "kith key rotate --grace 0": ("tests/daemon/rotation.py", '"--grace", "0"'),
     "kith renew --all --within 30": ("tests/daemon/advice.py", '"kith renew --all --within 30"'),

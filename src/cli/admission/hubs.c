@@ -8,7 +8,7 @@
 #include "cli/admission/log/issued.h"
 #include "cli/admission/rotation_report.h"
 #include "cli/admission/signer/gate.h"
-#include "seal/hubs.h"
+#include "cli/admission/signer/hubs.h"
 
 #include <poll.h>
 
@@ -91,49 +91,11 @@ enum kith_exit kith_hub_change_open(struct kith_cli *c, const struct kith_args *
 	return x->has_kithd || !x->is_named ? KITH_EXIT_YES : pass_failure(c, x);
 }
 
-static struct kith_mid signer_of(const struct kith_hub_list *l)
-{
-	struct kith_mid id;
-
-	kith_authority_id(id.b, l->bytes + KITH_HUB_LIST_SIGNER_AT);
-	return id;
-}
-
-static bool is_own(const struct kith_hub_change *x, const struct kith_hub_list *l)
-{
-	const struct kith_mid signer = signer_of(l);
-
-	return l->len > 0 && kith_same_id(&signer, &x->view.chain.own);
-}
-
-static bool is_in_force(const struct kith_hub_change *x, const struct kith_hub_list *l)
-{
-	const struct kith_mid signer = signer_of(l);
-
-	return l->len > 0 && kith_chain_is_first_or_heir(&x->view.chain, signer) &&
-	       !kith_reply_bool(kith_vouch_find(&x->view.known, &signer), "retired", false);
-}
-
-/* A stolen hub must not be able to invent this list. */
-static struct kith_hub_list list_of_cluster(struct kith_hub_change *x)
-{
-	const char *hex = kith_reply_text(&x->progress, x->progress.root, "list", "");
-	const size_t len = strlen(hex) / 2;
-	uint8_t bytes[KITH_HUB_LIST_MAX];
-	struct kith_hub_list l;
-
-	if (len <= sizeof(bytes) && kith_hex_read(hex, bytes, len) == 0 &&
-	    kith_hub_list_read(&l, (struct kith_bytes){bytes, len}) && is_in_force(x, &l) &&
-	    kith_hub_list_verify(&l, &x->view.chain.cid))
-		return l;
-	return (struct kith_hub_list){.len = 0};
-}
-
 /* Only a kithd knows the heirs. Without one, an heir is recognised by the list that it has signed. */
 static bool may_sign(const struct kith_hub_change *x, const struct kith_authority_file *f)
 {
 	return kith_chain_is_first_or_heir(&x->view.chain, x->view.chain.own) ||
-	       is_own(x, &f->hubs);
+	       kith_signer_owns_hubs(&x->view, &f->hubs);
 }
 
 static enum kith_exit refuse_signer(struct kith_cli *c, const struct kith_authority_file *f)
@@ -150,10 +112,8 @@ static enum kith_exit refuse_signer(struct kith_cli *c, const struct kith_author
 enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_change *x,
 				       struct kith_authority_file *f, bool has_new_seeds)
 {
-	const struct kith_hub_list current = list_of_cluster(x);
-	const uint64_t filed = is_own(x, &f->hubs) || is_in_force(x, &f->hubs)
-				       ? kith_hub_list_number(&f->hubs)
-				       : 0;
+	const struct kith_hub_list current = kith_signer_read_hubs(&x->view, &x->progress);
+	const uint64_t filed = kith_signer_filed_hubs_number(&x->view);
 	const bool is_outdated = kith_hub_list_number(&current) > filed;
 	enum kith_exit got;
 
@@ -166,7 +126,8 @@ enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_chang
 	if (!x->is_signer)
 		return refuse_signer(c, f);
 	got = kith_gate_check_retired(c, &x->view, &x->view.chain.own);
-	if (got != KITH_EXIT_YES || (!is_outdated && is_own(x, &f->hubs) && kith_hubs_are_seeds(f)))
+	if (got != KITH_EXIT_YES ||
+	    (!is_outdated && kith_signer_owns_hubs(&x->view, &f->hubs) && kith_hubs_are_seeds(f)))
 		return got;
 	got = kith_passphrase_open(c, f->path, f);
 	if (got == KITH_EXIT_YES)

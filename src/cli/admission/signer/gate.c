@@ -7,6 +7,7 @@
 #include "cli/admission/file/vouch.h"
 #include "cli/admission/log/issued.h"
 #include "cli/admission/signer/current_scope.h"
+#include "cli/admission/signer/hubs.h"
 #include "wire/vouching.h"
 
 #include <time.h>
@@ -133,6 +134,16 @@ enum kith_exit kith_gate_check_keys(struct kith_cli *c, const struct kith_signer
 								: KITH_EXIT_YES;
 }
 
+/* A file that gets the cluster key gets the signer's hubs too. */
+static enum kith_exit check_new_file(struct kith_cli *c, const struct kith_signer *s)
+{
+	const enum kith_exit got = kith_gate_check_keys(c, s);
+
+	if (got == KITH_EXIT_YES)
+		kith_signer_warn_of_older_hubs(c, s);
+	return got;
+}
+
 /* --- certificates --- */
 
 static enum kith_exit sign_certificate(struct kith_cli *c,
@@ -224,7 +235,7 @@ enum kith_exit kith_gate_certify(struct kith_cli *c, const struct kith_signer *s
 		got = fit_certificate(c, s, &cert);
 	}
 	if (got == KITH_EXIT_YES && gives_keys)
-		got = kith_gate_check_keys(c, s);
+		got = check_new_file(c, s);
 	return got == KITH_EXIT_YES ? sign_certificate(c, s->file, &cert, m->is_renewal, f) : got;
 }
 
@@ -346,7 +357,7 @@ enum kith_exit kith_gate_delegate(struct kith_cli *c, const struct kith_signer *
 	if (got == KITH_EXIT_YES && !g->is_inherited)
 		got = check_end(c, s, fitted.until);
 	if (got == KITH_EXIT_YES && gives_keys)
-		got = kith_gate_check_keys(c, s);
+		got = check_new_file(c, s);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_file(c, s->file, (struct kith_bytes){NULL, 0}, f);
 	if (got != KITH_EXIT_YES)

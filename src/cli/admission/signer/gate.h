@@ -5,7 +5,8 @@
  *
  * - the signer and its path are in force, and the host is not revoked;
  * - the scope and the dates fit the file (else CONFIG) and the cluster's delegations;
- * - kithd accepts the cluster key, if the result gives that key away.
+ * - kithd accepts the cluster key, if the result gives that key away. Outdated hubs then get a
+ *   warning.
  *
  * The other failures of these checks are REFUSED. tests/daemon/gate.py tries them all.
  */

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "cli/admission/file/vouch.h"
 #include "cli/admission/log/issued.h"
+#include "cli/admission/signer/hubs.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -80,6 +81,20 @@ static void retire_unlisted(struct kith_signer *s)
 				 kith_signer_is_revoked(s, &d->id, &d->by);
 }
 
+/* The hubs only cause a warning, so kithd need not answer. A renewer gives no host a file. */
+static void read_hubs(const struct kith_cli *c, struct kith_signer *s)
+{
+	struct kith_cli asking = *c;
+	struct kith_reply r;
+
+	if (s->file->cluster_key_count == 0 || !kith_signer_reaches_cluster(s))
+		return;
+	if (kith_ask_plain(&asking, "kith.hubs", NULL, NULL, &r) == KITH_EXIT_YES &&
+	    kith_reply_bool(r.root, "is_partial", false))
+		s->hubs = kith_signer_read_hubs(s, &r);
+	kith_reply_fini(&r);
+}
+
 enum kith_exit kith_signer_need_kithd(struct kith_cli *c, const struct kith_signer *s)
 {
 	if (s->known.is_complete)
@@ -106,6 +121,8 @@ enum kith_exit kith_signer_ask(struct kith_cli *c, struct kith_signer *s, bool n
 	take_later_scopes(s);
 	got = read_revocations(c, s);
 	retire_unlisted(s);
+	if (got == KITH_EXIT_YES)
+		read_hubs(c, s);
 	return got;
 }
 

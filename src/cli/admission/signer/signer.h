@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * cli/admission/signer/signer.h: all that a command knows of a signing key: its file, its signing
- * log, and the authorities, revocations and cluster keys of one kithd. The log and the kithd may be
- * absent. Checks read this view, and ask kithd nothing.
+ * log, and the authorities, revocations, cluster keys and hubs of one kithd. The log and the kithd
+ * may be absent. Checks read this view, and ask kithd nothing.
  */
 #ifndef KITH_CLI_SIGNER_H
 #define KITH_CLI_SIGNER_H
@@ -25,6 +25,7 @@ struct kith_signer {
 	struct kith_failure silence; /* why `known` is empty */
 	struct kith_chain chain;     /* as kithd has it */
 	struct kith_chain current; /* with the file's later scopes, which a new host brings along */
+	struct kith_hub_list hubs; /* of a partial mesh, verified; empty for a file without keys */
 	struct kith_reported *revocations; /* owned */
 	size_t revocation_count;
 };
