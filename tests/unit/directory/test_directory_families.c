@@ -239,8 +239,8 @@ static void an_outage_leaves_room_in_a_firewall_limit(void **state)
 		run_s(UFW_SPAN_S);
 		for (int i = 0; i < SERVERS; i++)
 			assert_in_range(tests_by_port[FIRST_PORT + i], 0, UFW_ALLOWED - 1);
+		assert_true(all_have(V4)); /* the limit must not keep dead addresses */
 	}
-	assert_true(all_have(V4));
 }
 
 static void stored_results_apply_before_the_first_test(void **state)
