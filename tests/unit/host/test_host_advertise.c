@@ -493,6 +493,41 @@ static void a_hub_advertises_its_seed_address(void **state)
 	assert_int_equal(choose((struct kith_advertised){0}).addrs[0].ip[1], 2);
 }
 
+static struct kith_advertised with_own_seeds(enum kith_mesh mesh, struct kith_addr second)
+{
+	const struct kith_addr seeds[] = {address(4, 1, 1), second};
+
+	(void)card_with_own_seed(mesh, seeds[0], 1);
+	if (find(&second) == NULL)
+		w.addresses[w.address_count++] =
+			(struct kith_route){.source = second, .interface = second.ip[1]};
+	w.in.seed_count = 2;
+	for (size_t i = 0; i < 2; i++) {
+		w.seed_addrs[i] = seeds[i];
+		w.seed_addrs[i].port = w.listens.all[0].addr.port;
+		w.seeds[i].addr = w.seed_addrs[i];
+	}
+	return choose((struct kith_advertised){0});
+}
+
+static void a_hub_advertises_its_seed_address_in_each_network(void **state)
+{
+	struct kith_advertised own = with_own_seeds(KITH_MESH_PARTIAL, address(4, 2, 1));
+
+	(void)state;
+	for (int round = 0; round < 2; round++, own = choose(own)) {
+		assert_int_equal(own.count, 2);
+		assert_true(kith_addr_eq(&own.addrs[0], &w.seed_addrs[1]));
+		assert_true(kith_addr_eq(&own.addrs[1], &w.seed_addrs[0]));
+	}
+	assert_true(kith_selector_read_advertise(&w.in.configured.all[0], "10.1.0.1"));
+	assert_int_equal(choose(own).count, 1);
+	assert_int_equal(with_own_seeds(KITH_MESH_FULL, address(4, 2, 1)).count, 1);
+	/* A second address in a network may be a floating one. */
+	assert_int_equal(with_own_seeds(KITH_MESH_PARTIAL, address(4, 1, 2)).count, 1);
+	assert_int_equal(with_own_seeds(KITH_MESH_PARTIAL, address(4, 2, 2)).count, 1);
+}
+
 static void a_hub_advertises_the_present_address_of_its_name(void **state)
 {
 	struct kith_advertised own;
@@ -520,6 +555,7 @@ int main(void)
 		cmocka_unit_test(the_addresses_are_usable_and_lead_to_the_cluster),
 		cmocka_unit_test(the_addresses_stay_while_no_route_leads_to_a_peer),
 		cmocka_unit_test(a_hub_advertises_its_seed_address),
+		cmocka_unit_test(a_hub_advertises_its_seed_address_in_each_network),
 		cmocka_unit_test(a_hub_advertises_the_present_address_of_its_name),
 	};
 
