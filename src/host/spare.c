@@ -9,13 +9,21 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { UNANSWERED_MIN = 3 }; /* datagrams before a copy; an ack or gossip gets no answer */
+enum {
+	UNANSWERED_MIN = 3,  /* datagrams before a copy; an ack or gossip gets no answer */
+	COPIES_PER_MOVE = 3, /* every third copy leaves without its original */
+	TRIAL_AFTER = 4 /* datagrams, so that the gossip port sends a whole series of greetings */
+};
 
 static const kith_us copy_gap_us = 2 * KITH_SECOND;	/* to one address */
 static const kith_us shared_gap_us = 250 * KITH_MS;	/* to all addresses but those of seeds */
 static const kith_us shared_burst_us = 4 * KITH_SECOND; /* 16 copies */
 /* Each try renews the dead flow, so the gap must grow beyond the timeout of any NAT. */
 static const kith_us return_first_us = KITH_SECOND, return_max_us = 1024 * KITH_SECOND;
+/* A try on a flow that loses only the answers draws the peer's datagrams into it. */
+static const kith_us return_late_us = 512 * KITH_SECOND;
+/* Most addresses that have never answered never will, so their trials become rare. */
+static const kith_us trial_first_us = 4 * KITH_SECOND, trial_max_us = 1024 * KITH_SECOND;
 /* The flow of a copy can be dead too, as when it arrives before a booting host has its NAT rules. */
 static const kith_us fresh_us = 15 * KITH_SECOND;
 /* A peer answers to a source for 60 s, and would take a closed port for a dead daemon. */
@@ -34,11 +42,16 @@ struct flow {
 	struct kith_mid mid;
 	struct flow_state {
 		bool has_path; /* this host has answered; others may be strangers, and get no copies */
-		uint8_t unanswered;
+		bool was_moved; /* the last datagram from a fresh port had no original */
+		uint8_t unanswered, copies;
 		struct port *port; /* NULL: the gossip port */
 		kith_us answered_at, copy_at, return_at, return_gap_us;
+		kith_us trial_at, trial_gap_us;
 	} state;
 };
+
+/* What a fresh port does with a datagram. */
+enum detour { DETOUR_NONE, DETOUR_COPY, DETOUR_MOVE };
 
 struct kith_spare {
 	const struct kith_node *node;
@@ -213,19 +226,38 @@ static bool take_shared_copy(struct kith_spare *s, kith_us now)
 	return true;
 }
 
-/* Counts a datagram as unanswered, and returns whether it gets a copy. */
-static bool take_copy(struct kith_spare *s, kith_us now, const struct kith_addr *to,
-		      struct flow_state *f)
+/* A trial moves a datagram and adds none, because the address may be a stranger's. */
+static enum detour take_trial(struct flow_state *f, kith_us now)
 {
+	if (f->unanswered < TRIAL_AFTER) {
+		f->unanswered++;
+		return DETOUR_NONE;
+	}
+	if (now < f->trial_at)
+		return DETOUR_NONE;
+	f->unanswered = 0;
+	f->trial_gap_us =
+		kith_us_min(kith_us_max(2 * f->trial_gap_us, trial_first_us), trial_max_us);
+	f->trial_at = now + f->trial_gap_us;
+	return DETOUR_MOVE;
+}
+
+/* Counts a datagram as unanswered, and decides whether a fresh port sends it. */
+static enum detour take_detour(struct kith_spare *s, kith_us now, const struct kith_addr *to,
+			       struct flow_state *f)
+{
+	if (!f->has_path && !is_seed(s, to))
+		return take_trial(f, now);
 	if (f->unanswered == 0)
 		f->copy_at = now + copy_gap_us;
 	if (f->unanswered < UNANSWERED_MIN)
 		f->unanswered++;
 	if (f->unanswered < UNANSWERED_MIN || now < f->copy_at ||
-	    !(is_seed(s, to) || (f->has_path && take_shared_copy(s, now))))
-		return false;
+	    !(is_seed(s, to) || take_shared_copy(s, now)))
+		return DETOUR_NONE;
 	f->copy_at = now + copy_gap_us;
-	return true;
+	f->copies = (uint8_t)((f->copies + 1) % COPIES_PER_MOVE);
+	return f->copies == 0 ? DETOUR_MOVE : DETOUR_COPY;
 }
 
 /* Returns whether the gossip port gets another try. */
@@ -251,17 +283,25 @@ struct kith_spare_plan kith_spare_plan(struct kith_spare *s, kith_us now,
 {
 	struct kith_spare_plan plan = {.uses_gossip_port = true};
 	struct flow_state *f = state_of(s, to);
-	bool has_copy;
+	enum detour detour;
 
 	if (f == NULL)
 		return plan;
 	if (f->port != NULL &&
 	    (now - f->answered_at >= idle_us || !kith_addr_eq(&f->port->host, local)))
 		f->port = NULL;
-	has_copy = take_copy(s, now, to, f);
-	plan.uses_gossip_port = f->port == NULL || take_return(f, now) || has_copy;
+	detour = take_detour(s, now, to, f);
+	if (detour != DETOUR_NONE)
+		f->was_moved = detour == DETOUR_MOVE;
+	if (detour == DETOUR_MOVE) {
+		add_port(&plan, now, fresh_port(s, now, local));
+		plan.uses_gossip_port = plan.count == 0;
+		return plan;
+	}
+	plan.uses_gossip_port = f->port == NULL || take_return(f, now) ||
+				(detour == DETOUR_COPY && f->return_gap_us < return_late_us);
 	add_port(&plan, now, f->port);
-	if (has_copy)
+	if (detour == DETOUR_COPY)
 		add_port(&plan, now, fresh_port(s, now, local));
 	return plan;
 }
@@ -278,18 +318,32 @@ static bool has_just_sent(const struct kith_spare *s, kith_us now, const struct 
 static void note_answer(struct flow_state *f, kith_us now, struct port *port)
 {
 	if (f->port == NULL) {
-		f->return_gap_us = return_first_us;
-		f->return_at = now + return_first_us;
+		f->return_gap_us = f->was_moved ? return_late_us : return_first_us;
+		f->return_at = now + f->return_gap_us;
 	}
 	f->port = port;
-	f->unanswered = 0;
+	f->unanswered = f->copies = 0;
 	f->answered_at = now;
+}
+
+/* The fault of a router kills all flows that begin during it, and earlier trials failed with them. */
+static void repeat_trials(struct kith_spare *s)
+{
+	for (size_t i = 0; i < s->flow_count; i++) {
+		struct flow_state *f = &s->flows[i].state;
+
+		if (!f->has_path && f->trial_gap_us > 0) {
+			f->unanswered = TRIAL_AFTER;
+			f->trial_at = f->trial_gap_us = 0;
+		}
+	}
 }
 
 /* A dead flow makes the member's own NAT give its datagrams another port, so any port shows a path. */
 void kith_spare_on_datagram(struct kith_spare *s, kith_us now, int fd, const struct kith_addr *from)
 {
 	const struct kith_addr host = kith_addr_make(from->family, from->ip, 0);
+	struct port *port = port_of(s, fd);
 
 	for (size_t i = lower_bound(s, &host);
 	     i < s->flow_count && kith_addr_same_host(&s->flows[i].to, from); i++) {
@@ -300,8 +354,11 @@ void kith_spare_on_datagram(struct kith_spare *s, kith_us now, int fd, const str
 		if ((f->has_path && !is_answer) || !has_just_sent(s, now, &flow->mid))
 			continue;
 		f->has_path = true;
-		if (is_answer)
-			note_answer(f, now, port_of(s, fd));
+		if (!is_answer)
+			continue;
+		if (port != NULL && port != f->port && is_seed(s, from))
+			repeat_trials(s);
+		note_answer(f, now, port);
 	}
 }
 

@@ -5,8 +5,12 @@
  * A NAT keeps a dead flow for as long as datagrams use it, so retries from one port never recover.
  * - If an address stops answering, some datagrams are copied from a spare port, which starts a new
  *   flow. The copy follows the original, so the peer drops it as a replay if both arrive.
+ * - A dead flow may lose only the answers, so some of those copies leave without their original.
+ * - An address that has never answered may be a stranger's, and gets no copies. Instead, a spare
+ *   port sends one of its datagrams at doubling intervals, and at once after a seed has needed one.
  * - If the member answers on the spare port, that port takes over, and the dead flow can expire.
  * - The gossip port is tried again at doubling intervals, and takes over when it gets an answer.
+ *   If only a datagram without an original was answered, the first try waits until the flow is gone.
  *
  * Only a partial mesh can do this, because only there do members answer to a datagram's source.
  * Spare ports send only to advertised addresses, so firewall rules for those ports still hold.

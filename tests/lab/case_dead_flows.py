@@ -132,6 +132,32 @@ def only_hub_is_out_of_reach(lab):
     check("and is not healthy", laptop.command("status").returncode != 0)
 
 
+def box_boots_before_its_router(lab):
+    """The router forwards before it translates. So the box's datagrams arrive, and no answer returns."""
+    hub, server, box = lab.hosts
+    hub.enter(lab.net.routed("192.0.2."), 1)
+    server.enter(hub.site, 2)
+    server.is_public = True
+    box.enter(lab.net.home(HOME), 3)
+    nat.form(lab, [hub, server], [hub])
+    lab.members = lab.hosts
+    for story in "which it has never reached", "after a power cut, behind a provider's filter":
+        box.site.translate("postrouting", f"meta l4proto udp snat to {box.address()}")
+        box.site.run("conntrack", "-F")
+        box.start()
+        until(lambda: reaches(box).get(server.name) == "relayed" and
+              f"dst={server.address()} " in box.site.run("conntrack", "-L", "-p", "udp"))
+        box.site.translate("postrouting")
+        wait_for(lambda: box.named() == {host.name for host in lab.hosts}, BOUND_S,
+                 f"the box finds its hub and a server, {story}")
+        lab.wait_all(BOUND_S, "and all see each other")
+        isolations = Path(box.log).read_text().count("node.isolated")
+        lab.wait_rounds(4, BOUND_S, "the probes go on")
+        check("without a relapse", Path(box.log).read_text().count("node.isolated") == isolations)
+        box.stop()
+        hub.site.filter(f"ip saddr {box.address()} drop")
+
+
 # ---- public peers
 
 
@@ -211,5 +237,6 @@ if not shutil.which("conntrack", path=os.environ["PATH"] + ":/usr/sbin:/sbin"):
     skip_all("conntrack is missing (Debian: conntrack)")
 run(nat_scene([contained_hub, container_of_the_hub_returns, host_of_the_hub_reboots], hosts=3),
     nat_scene([two_homes, router_changes_its_uplink, only_hub_is_out_of_reach], hosts=3),
+    nat_scene([box_boots_before_its_router], hosts=3),
     nat_scene([public_peers, gossip_port_returns, container_returns_among_public_peers], hosts=3),
     nat_scene([full_mesh, hint_deletes_the_flows], hosts=3))

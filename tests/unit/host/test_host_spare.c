@@ -137,8 +137,7 @@ static int await_copy(unsigned i)
 	for (int s = 0; s < 4; s++, pass(1)) {
 		const struct kith_spare_plan plan = ping(i);
 
-		assert_true(plan.uses_gossip_port);
-		if (plan.count > 0)
+		if (plan.uses_gossip_port && plan.count > 0)
 			return plan.fds[0];
 	}
 	return -1;
@@ -180,6 +179,77 @@ static void only_seeds_and_hosts_that_have_answered_get_copies(void **state)
 	assert_int_equal(await_copy(SERVER), -1);
 	receive(SERVER, GOSSIP_FD, 1024, true);
 	assert_true(await_copy(SERVER) >= 0);
+}
+
+/* Pings once a second. Returns the seconds until a spare port sends a datagram alone, or -1. */
+static int await_move(unsigned i, int limit_s, int *fd)
+{
+	for (int s = 0; s < limit_s; s++, pass(1)) {
+		const struct kith_spare_plan plan = ping(i);
+
+		if (!plan.uses_gossip_port) {
+			assert_int_equal(plan.count, 1);
+			*fd = plan.fds[0];
+			return s;
+		}
+	}
+	return -1;
+}
+
+/* The peer answers the original into the dead flow, and drops its copy as a replay. */
+static void a_flow_that_loses_only_answers_is_left(void **state)
+{
+	int fd = -1;
+
+	begin(KITH_MESH_PARTIAL, KITH_REACH_DIRECT);
+	assert_in_range(await_move(HUB, 10, &fd), 4, 9);
+	for (int s = 0; s < NAT_TIMEOUT_S; s++, pass(1)) {
+		if (s % 5 == 0) /* acks and gossip get no answer */
+			answer(HUB, fd);
+		assert_false(ping(HUB).uses_gossip_port);
+	}
+	for (int s = 0; s < NAT_TIMEOUT_S; s++, pass(1)) {
+		answer(HUB, fd);
+		if (ping(HUB).uses_gossip_port)
+			return;
+	}
+	fail_msg("the gossip port got no try");
+}
+
+static void a_server_that_has_never_answered_is_tried_from_a_spare_port(void **state)
+{
+	int fd = -1;
+
+	begin(KITH_MESH_PARTIAL, KITH_REACH_RELAYED);
+	assert_int_equal(await_move(SERVER, 10, &fd), 4);
+	answer(SERVER, fd);
+	assert_false(ping(SERVER).uses_gossip_port);
+}
+
+static void a_stranger_gets_no_further_datagram_and_few_from_other_ports(void **state)
+{
+	unsigned moved = 0;
+
+	begin(KITH_MESH_PARTIAL, KITH_REACH_RELAYED);
+	for (int s = 0; s < 3600; s++, pass(1)) {
+		const struct kith_spare_plan plan = ping(SERVER);
+
+		assert_int_equal(plan.uses_gossip_port + plan.count, 1);
+		moved += !plan.uses_gossip_port;
+	}
+	assert_in_range(moved, 1, 12);
+}
+
+static void the_return_of_a_hub_ends_the_wait_of_the_other_servers(void **state)
+{
+	int fd = -1;
+
+	begin(KITH_MESH_PARTIAL, KITH_REACH_RELAYED);
+	for (int s = 0; s < 600; s++, pass(1))
+		ping(SERVER);
+	assert_int_equal(await_move(SERVER, 60, &fd), -1);
+	move_to_spare(HUB);
+	assert_int_equal(await_move(SERVER, 60, &fd), 0);
 }
 
 static void forged_datagrams_steer_nothing(void **state)
@@ -269,6 +339,10 @@ int main(void)
 		TEST(a_full_mesh_has_no_spare_port),
 		TEST(members_that_answer_get_no_copies),
 		TEST(only_seeds_and_hosts_that_have_answered_get_copies),
+		TEST(a_flow_that_loses_only_answers_is_left),
+		TEST(a_server_that_has_never_answered_is_tried_from_a_spare_port),
+		TEST(a_stranger_gets_no_further_datagram_and_few_from_other_ports),
+		TEST(the_return_of_a_hub_ends_the_wait_of_the_other_servers),
 		TEST(forged_datagrams_steer_nothing),
 		TEST(the_gossip_port_returns_a_second_after_loss),
 		TEST(the_gossip_port_returns_once_its_dead_flow_has_expired),
