@@ -64,6 +64,39 @@ def hub_without_its_address(lab):
                       printed)
 
 
+def another_port_for_a_hub(lab):
+    cloud = lab.net.routed("192.0.2.")
+    places = {"cloud-1": (cloud, 1), "admin": (cloud, 9), "ann": (lab.net.home("192.168.1."), 20),
+              "bob": (lab.net.home("192.168.1."), 31)}
+    with reading(lab, "ANOTHER PORT FOR A HUB", places) as reader:
+        reader.prepare("admin", "kith init prod --no-member --mesh partial --seed 192.0.2.1")
+        for name in "cloud-1", "ann", "bob":
+            reader.prepare("admin", f"kith admit {name} --ssh root@{name}")
+        reader.read()
+        reader.type("ann", "kith members cloud-1", "...\nalive cloud-1 - 192.0.2.1:5494 ... direct")
+        reader.type("ann", "kith status --all", "healthy: 3 of 3 members are healthy\n...")
+
+
+def office_forwards_a_port(lab):
+    """The router has no hairpin NAT."""
+    office = lab.net.home("192.168.7.")
+    outer = office.outer("192.168.7.")
+    office.translate("prerouting",
+                     "iifname wan meta l4proto { tcp, udp } th dport 5494 dnat to 192.168.7.5:5484")
+    office.run("nft", "insert rule inet lab filter_forward ct status dnat accept")
+    places = {"hub": (lab.net.routed("192.0.2."), 1), "server": (office, 5), "desk": (office, 6)}
+    with reading(lab, "DESCRIPTION", places) as reader:
+        setting = display("[network]\nadvertise = 192.168.7.5").replace("192.0.2.7", outer)
+        reader.prepare("server", f"cat >/etc/kith/conf.d/office.conf <<EOF\n{setting}EOF")
+        reader.prepare("hub", "kith init prod --no-member --mesh partial --seed 192.0.2.1")
+        for name in places:
+            reader.prepare("hub", f"kith admit {name} --ssh root@{name}")
+        reader.prepare("server", "kith register web:80")
+        for name, address in ("hub", outer), ("desk", "192.168.7.5"):
+            reader.type(name, "kith dns web.service",
+                        f"NAME TTL TYPE DATA\nweb.service.kith.internal. 0 A {address}")
+
+
 def hub_and_spoke(lab):
     centre = lab.net.routed("10.0.0.")
     places = {"hq-1": (centre, 1), "hq-2": (centre, 2), "oslo": (lab.net.branch("10.1.0.", "10.0.0."), 1),
@@ -119,7 +152,7 @@ def an_existing_cluster(lab):
 
 
 STORIES = [laptops_and_cloud_hosts, hub_keeps_its_pings_in, hub_without_its_address, hub_and_spoke,
-           a_fleet_of_branches, a_dmz, an_existing_cluster]
+           another_port_for_a_hub, office_forwards_a_port, a_fleet_of_branches, a_dmz, an_existing_cluster]
 for heading in set(re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M)) - {*ELSEWHERE, CONTINUED}:
     has_story = heading.lower().replace(" ", "_") in (story.__name__ for story in STORIES)
     assert has_story or not examples.transcript(PAGE, heading), f"{heading} has commands: add its story"

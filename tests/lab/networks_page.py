@@ -28,6 +28,7 @@ def display(start):
 def steady(text):
     """Returns the lines without the times, versions, column widths and choices that vary."""
     text = re.sub(r"\b[\d.]+ ?(us|ms|s)\b|\d\d:\d\d:[\d.]+|(?<= )(\d\.\d+\.\d+|-)(?= )", "~", text)
+    text = re.sub(r"(?<=them yet: ).*", lambda names: ", ".join(sorted(names[0].split(", "))), text)
     return [" ".join(line.split()) for line in re.sub(r"via hq-\d", "via hq", text).splitlines()]
 
 
