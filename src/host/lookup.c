@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 struct lookup {
@@ -83,6 +85,36 @@ void kith_lookup_host(struct kith_lookup_query query, struct kith_lookup_answer 
 	freeaddrinfo(list);
 	if (answer->count == 0)
 		kith_lookup_explain(answer, "the name has no usable address");
+}
+
+bool kith_lookup_is_own_alias(const char *host, const struct kith_lookup_answer *answer)
+{
+	static const struct kith_addr of_debian = {.family = 4, .ip = {127, 0, 1, 1}};
+	const size_t label_len = strcspn(host, ".");
+	struct utsname system;
+	bool is_own = uname(&system) == 0 && strcspn(system.nodename, ".") == label_len &&
+		      strncasecmp(system.nodename, host, label_len) == 0 &&
+		      strncasecmp("localhost", host, sizeof "localhost" - 1) != 0;
+
+	for (size_t i = 0; i < answer->count; i++) {
+		if (!kith_addr_is_loopback(&answer->addrs[i]))
+			return false;
+		is_own |= kith_addr_same_host(&answer->addrs[i], &of_debian);
+	}
+	return is_own && answer->count > 0;
+}
+
+/* No line of /etc/hosts matches a name with a last dot. */
+void kith_lookup_seed(struct kith_lookup_query query, struct kith_lookup_answer *answer)
+{
+	char absolute[KITH_SEED_TEXT_MAX + sizeof "."];
+
+	kith_lookup_host(query, answer);
+	if (!kith_lookup_is_own_alias(query.host, answer))
+		return;
+	snprintf(absolute, sizeof absolute, "%s.", query.host);
+	query.host = absolute;
+	kith_lookup_host(query, answer);
 }
 
 static void *run(void *ctx)

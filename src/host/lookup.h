@@ -31,6 +31,11 @@ typedef void kith_find_f(struct kith_lookup_query query, struct kith_lookup_answ
 
 /* Finds the usable addresses of a host name. IPv4 comes first unless the answer is a sample. */
 kith_find_f kith_lookup_host;
+/* Returns whether the answer has only the loopback addresses that /etc/hosts gives to this host's
+ * own name. Other hosts get other addresses for that name. */
+bool kith_lookup_is_own_alias(const char *host, const struct kith_lookup_answer *answer);
+/* Like kith_lookup_host(), but adds those other addresses. */
+kith_find_f kith_lookup_seed;
 /* Returns the slot of item number `index` in a random sample; `size` or more leaves it out. */
 size_t kith_lookup_slot(size_t index, size_t size);
 void kith_lookup_add(struct kith_lookup_answer *answer, struct kith_addr addr);

@@ -22,7 +22,7 @@ unit_tests += %D%/host/test_host_seeds
 tests_unit_host_test_host_seeds_LDADD = $(host_ldadd)
 tests_unit_host_test_host_seeds_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,--wrap=kith_node_mesh \
 	-Wl,--wrap=kith_node_view,--wrap=kith_node_members,--wrap=kith_node_reach,--wrap=kith_node_set_seeds \
-	-Wl,--wrap=kith_node_self
+	-Wl,--wrap=kith_node_self,--wrap=getaddrinfo
 
 unit_tests += %D%/host/test_host_spare
 tests_unit_host_test_host_spare_LDADD = $(host_ldadd)
