@@ -55,6 +55,18 @@ class Kithd(Daemon):
     options = [*Daemon.options, "dns.listen=10.9.0.1:53"]
 
 
+class Hub(Daemon):
+    """The only member of a partial mesh, whose signed list of hubs has a name."""
+
+    def __init__(self, home, name, advertise):
+        self.home, self.conf = home, home / "kith.conf"
+        self.conf.write_text(f"[network]\nadvertise = {advertise}\n")
+        self.options = ["network.listen=0.0.0.0:7001", *Daemon.options[1:]]
+        self.kith("init", "hubs", "--name", "hub", "--state", "state", "--config", "etc",
+                  "--mesh", "partial", "--seed", f"{name}:7001", "--authority", "hubs.authority")
+        self.start()
+
+
 class World:
     def __init__(self, home, stack):
         self.home = pathlib.Path(home)
@@ -72,8 +84,9 @@ class World:
                  "--host-record=seed.test,127.0.0.7", "--host-record=seed.test.svc.test,127.0.0.8",
                  "--host-record=seeds.service.kith.internal,127.0.0.9", "--host-record=six.test,::1",
                  "--local=/node.kith.internal/", "--host-record=db.service.dc2.consul,10.9.0.1",
-                 "--address=/consul.svc.test/10.9.0.1",
+                 "--address=/consul.svc.test/10.9.0.1", "--address=/example.com/10.9.0.1",
                  "--listen-address=fe80::53", "--server=/dead.test/10.9.0.66",
+                 "--host-record=hub.test,10.9.0.7",
                  *(f"--host-record=t{i}.test,127.0.1.{i}" for i in range(1, 13)),
                  *(f"--srv-host=_many._udp.test,t{i}.test,1" for i in range(1, 13)),
                  *(f"--srv-host=_some._udp.test,{i}.dead.test,1" for i in range(7)),
@@ -426,6 +439,56 @@ def a_check_finds_a_name_of_another_datacenter_without_the_search_list(w):
     w.configure("")
 
 
+def a_check_of_a_cluster_name_ignores_a_public_wildcard(w):
+    listed = w.home / "nss-domains"
+    listed.write_text("prod.example.com\n")
+    listed.chmod(0o644)
+    w.restart(NSS, KITH_NSS_DOMAINS=str(listed))
+    w.configure("[dns]\ndomain = kith.internal\ndomain = prod.example.com\n")
+    w.register("api", "10.9.0.1")
+    w.check_tcp("shop", "api.service.prod.example.com:53")
+    w.kith("wait", "service shop>=1")
+    w.kith("deregister", "api")
+    until(lambda: w.health("shop") == "critical")
+    assert w.queries(r"query.*prod\.example\.com") == 0, "a cluster name has reached the name server"
+    w.kith("deregister", "shop")
+    w.configure("")
+
+
+def a_service_at_a_name_of_etc_hosts_has_that_address(w):
+    w.hosts.write_text("192.0.2.77 listed.test short\n192.0.2.78 t4.test\n127.0.1.1 self.test own.test\n")
+    w.restart(("hosts: files dns", "127.0.0.1\nsearch test"))
+    for i, (host, wanted) in enumerate([("listed.test", "192.0.2.77"), ("short", "192.0.2.77"),
+                                        ("t4.test", "192.0.2.78"), ("self.test", "10.9.0.1"),
+                                        ("own.test", "127.0.1.1"), ("db", None)]):
+        w.register(f"listed{i}", host)
+        answer = send_query(w.kithd.connect("dns"), f"listed{i}").recv(512)
+        found = socket.inet_ntoa(answer[-4:]) if answer[9] == 1 else None
+        assert found == wanted, (host, found)
+
+
+def a_seed_with_this_hosts_name_also_has_the_address_that_others_get(w):
+    own = socket.gethostname().split(".")[0] + ".example.com"
+    w.hosts.write_text(f"127.0.1.1 seed.test\n127.0.0.1 {own} t5.test\n")
+    with relay(lambda query: 0.4):  # the second thread starts meanwhile
+        w.restart(RELAYED)
+        tried = w.join("seed.test:1", f"{own}:1", "t5.test:2")
+    assert tried == ["127.0.0.7:1", "10.9.0.1:1", "127.0.0.1:2"], tried
+
+
+def a_hub_with_its_name_in_etc_hosts_advertises_it_and_confirms_the_list(w):
+    w.hosts.write_text("127.0.1.1 hub.test\n")
+    w.use(PLAIN)
+    for advertise in "hub.test", "10.9.0.7":
+        hub = Hub(pathlib.Path(tempfile.mkdtemp(dir=w.home)), "hub.test", advertise)
+        try:
+            until(lambda: "10.9.0.7:7001" in hub.kith("members"))
+            said = hub.kith("authority", "seeds", "hub.test:7001", "--authority", "hubs.authority")
+            assert "1 of 1 member" in said, said
+        finally:
+            hub.end()
+
+
 def a_seed_in_the_cluster_domain_comes_from_the_name_server(w):
     w.restart(NSS)
     assert w.join("seeds.service.kith.internal:1") == ["127.0.0.9:1"]
@@ -545,6 +608,10 @@ def main():
              a_silent_first_name_server_fails_no_check, dead_names_end_before_a_join_does,
              *[seeds_and_checks_use_nsswitch_even_if_it_leads_to_kithd] * HAS_NSS,
              *[a_check_finds_a_name_of_another_datacenter_without_the_search_list] * HAS_NSS,
+             *[a_check_of_a_cluster_name_ignores_a_public_wildcard] * HAS_NSS,
+             a_service_at_a_name_of_etc_hosts_has_that_address,
+             a_seed_with_this_hosts_name_also_has_the_address_that_others_get,
+             a_hub_with_its_name_in_etc_hosts_advertises_it_and_confirms_the_list,
              *[a_seed_in_the_cluster_domain_comes_from_the_name_server] * HAS_NSS,
              nsswitch_hides_no_name_of_the_name_server, a_lost_packet_holds_up_no_later_run_of_a_check,
              a_slow_answer_counts_after_fast_ones, *[hung_lookups_fail_no_other_http_check] * IS_GLIBC,

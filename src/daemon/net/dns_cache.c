@@ -104,6 +104,7 @@ static void ask_system(const struct entry *e)
 	struct kith_dns_cache *cache = e->cache;
 	const struct kith_resolver_question question = {.host = e->name,
 							.port = ANY_PORT,
+							.is_target = true,
 							.patience_s =
 								(double)refresh_after / KITH_SECOND,
 							.on_resolved = on_resolved,

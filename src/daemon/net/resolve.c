@@ -41,7 +41,7 @@ struct lookup {
 	struct kith_link questions;
 	size_t index;
 	unsigned running; /* threads */
-	bool is_seed;
+	bool is_seed, is_target;
 	char host[];
 };
 
@@ -67,6 +67,13 @@ static size_t lookups_max(void)
 	return kith_fds_of(KITH_FDS_LOOKUPS, LOOKUPS_MAX);
 }
 
+static kith_find_f *finder_of(const struct lookup *l)
+{
+	if (is_srv(l->host))
+		return kith_find_srv;
+	return l->is_target ? kith_find_target : kith_find_host;
+}
+
 /* Returns the new thread as a set; 0 if both run, or in a shortage. */
 static unsigned start_thread(struct lookup *l)
 {
@@ -80,8 +87,7 @@ static unsigned start_thread(struct lookup *l)
 
 	if (l->running & 1U << thread || (l->running != 0 && r->thread_count >= lookups_max()))
 		return 0;
-	if (kith_lookup_start(r->fds[1], is_srv(l->host) ? kith_find_srv : kith_find_host, query,
-			      l->index * THREADS + thread) != 0)
+	if (kith_lookup_start(r->fds[1], finder_of(l), query, l->index * THREADS + thread) != 0)
 		return 0;
 	r->thread_count++;
 	l->running |= 1U << thread;
@@ -196,9 +202,9 @@ static void on_answers(struct ev_loop *loop, ev_io *io, int events)
 }
 
 /* Returns the name's lookup or a new one; NULL in a shortage. */
-static struct lookup *lookup_of(struct kith_resolver *r, const char *host, bool is_seed)
+static struct lookup *lookup_of(struct kith_resolver *r, const struct kith_resolver_question *q)
 {
-	const size_t size = strlen(host) + 1;
+	const size_t size = strlen(q->host) + 1;
 	struct lookup *l;
 	size_t unused = 0;
 
@@ -206,14 +212,16 @@ static struct lookup *lookup_of(struct kith_resolver *r, const char *host, bool 
 		l = r->lookups[i];
 		if (l == NULL)
 			unused = i;
-		else if (l->is_seed == is_seed && strcmp(l->host, host) == 0)
+		else if (l->is_seed == q->is_seed && l->is_target == q->is_target &&
+			 strcmp(l->host, q->host) == 0)
 			return l;
 	}
 	l = r->lookup_count < lookups_max() ? malloc(sizeof *l + size) : NULL;
 	if (l == NULL)
 		return NULL;
-	*l = (struct lookup){.resolver = r, .index = unused, .is_seed = is_seed};
-	memcpy(l->host, host, size);
+	*l = (struct lookup){
+		.resolver = r, .index = unused, .is_seed = q->is_seed, .is_target = q->is_target};
+	memcpy(l->host, q->host, size);
 	kith_list_init(&l->questions);
 	r->lookups[unused] = l;
 	r->lookup_count++;
@@ -244,7 +252,7 @@ static bool add_question(struct lookup *l, const struct kith_resolver_question *
 
 void kith_resolver_submit(struct kith_resolver *r, const struct kith_resolver_question *question)
 {
-	struct lookup *l = lookup_of(r, question->host, question->is_seed);
+	struct lookup *l = lookup_of(r, question);
 
 	if (l != NULL && add_question(l, question))
 		return;

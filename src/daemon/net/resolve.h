@@ -27,6 +27,7 @@ struct kith_resolver_question {
 	const char *host; /* an SRV name if it begins with an underscore */
 	uint16_t port;
 	bool is_seed;
+	bool is_target;	   /* an absolute name from a service; see kith_find_target() */
 	double patience_s; /* from this age on, the failure of one thread is the answer */
 	kith_resolved_f on_resolved;
 	void *ctx;

@@ -14,6 +14,8 @@ enum { KITH_FIND_PATIENT_MIN_S = 6 }; /* for a name server, whatever resolv.conf
 
 /* Asks the sources of nsswitch.conf, and then the name servers if that gives no address. */
 kith_find_f kith_find_host;
+/* The same for an absolute name with its last dot, which /etc/hosts may list without that dot. */
+kith_find_f kith_find_target;
 /* Finds the addresses and ports of up to 8 random SRV targets, each in one more thread. */
 kith_find_f kith_find_srv;
 
