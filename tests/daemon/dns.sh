@@ -104,6 +104,17 @@ check "no type is no question" test "$(ask web-1 dns web.service NONE >/dev/null
 check "nor is one that no record can have" test "$(ask web-1 dns web.service TYPE65537 >/dev/null 2>&1; echo $?)" -eq 2
 check "nor is no name" test "$(ask web-1 dns web..service >/dev/null 2>&1; echo $?)" -eq 2
 
+ask web-1 -q register pool --id busy --port 80
+ask web-1 -q register pool --id idle --port 81 --weight 0
+ask web-2 -q register pool --id distant --port 80 --weight 0
+printf '[dns]\nprefer = same-host\n' >"$tmp/none.conf"
+ask web-1 -q reload
+reasons() { [ "$(ask web-1 dns -vp pool.service "$1" | awk 'NF == 3 { print $3, $1 }' | sort | xargs)" = "$2" ]; }
+check "an address answer omits the weight 0" until_true reasons A "busy named distant idle idle idle"
+check "an SRV answer omits only the distant instance" reasons SRV "busy named distant far idle named"
+: >"$tmp/none.conf"
+ask web-1 -q reload
+
 # ---- answers that are too long
 
 i=0

@@ -133,10 +133,25 @@ def a_host_name_that_does_not_resolve_hides_no_other(w):
     assert w.dig("alias") == ["NOERROR", "192.0.2.7", "here.test."]
     assert w.dig("mixed", "AAAA") == ["NOERROR"]
     for _ in range(20):
-        assert w.reasons("mixed", "A") == (["named", "type", "type", "type"], ["192.0.2.7"])
+        assert w.reasons("mixed", "A") == (["named"] + ["unresolved"] * 3, ["192.0.2.7"])
+        assert w.reasons("mixed", "AAAA") == (["type"] + ["unresolved"] * 3, [])
         assert w.reasons("alias", "A")[1] == ["here.test.", "192.0.2.7"]
         reasons, records = w.reasons("alias", "AAAA")
-        assert records == ["here.test."] and reasons == ["named", "type", "type", "type"]
+        assert records == ["here.test."] and reasons == ["named"] + ["unresolved"] * 3
+    w.register_all("lost", hosts[1:])
+    assert w.dig("lost") == ["SERVFAIL"]
+    assert w.reasons("lost", "A") == (["unresolved"] * 3, [])
+
+
+def an_alias_names_one_instance(w):
+    w.register_all("twins", ["here.test", "db.test"], port=0)
+    for kind in "A", "ANY", "SRV":
+        assert sorted(w.reasons("twins", kind)[0]) == ["alias", "named"], kind
+
+
+def an_answer_follows_sixteen_host_names(w):
+    w.register_all("many", ["here.test"] * 18)
+    assert sorted(w.reasons("many", "A")[0]) == ["limit"] * 2 + ["named"] * 16
 
 
 def a_host_name_without_an_answer_outlasts_no_client(w):
@@ -149,9 +164,9 @@ def a_host_name_without_an_answer_outlasts_no_client(w):
 
 def only_instances_in_the_answer_are_called_named(w):
     w.register_all("dual", ["192.0.2.1", "2001:db8::1", "here.test", "192.0.2.2"])
-    assert w.reasons("dual", "A")[0] == ["named", "type", "type", "named"]
-    assert w.reasons("dual", "AAAA")[0] == ["type", "named", "type", "type"]
-    assert w.reasons("dual", "ANY")[0] == ["named", "named", "type", "named"]
+    assert w.reasons("dual", "A")[0] == ["named", "type", "hostname", "named"]
+    assert w.reasons("dual", "AAAA")[0] == ["type", "named", "hostname", "type"]
+    assert w.reasons("dual", "ANY")[0] == ["named", "named", "hostname", "named"]
     assert w.reasons("dual", "SRV")[0] == ["named"] * 4
     assert w.reasons("dual", "TXT")[0] == ["type"] * 4
     w.kithd.conf.write_text("[dns]\nmax-addresses = 1\n")
@@ -159,6 +174,7 @@ def only_instances_in_the_answer_are_called_named(w):
     reasons, records = w.reasons("dual", "A")
     wanted = ["named", "limit"] if records == ["192.0.2.1"] else ["limit", "named"]
     assert reasons[::3] == wanted and reasons.count("named") == 1, (reasons, records)
+    assert reasons[2] == "hostname", reasons
     w.kithd.conf.write_text("")
     w.kithd.kith("reload")
 
@@ -198,6 +214,7 @@ def main():
         run([the_first_query_gets_the_addresses, an_unknown_host_is_servfail_until_it_resolves,
              a_refresh_replaces_the_addresses_unless_it_fails, served_domains_are_never_looked_up,
              a_failover_list_resolves_its_provider, a_host_name_that_does_not_resolve_hides_no_other,
+             an_alias_names_one_instance, an_answer_follows_sixteen_host_names,
              a_host_name_without_an_answer_outlasts_no_client,
              only_instances_in_the_answer_are_called_named, a_full_answer_over_tcp_is_not_truncated,
              a_silent_name_server_blocks_nothing])

@@ -10,24 +10,8 @@
 #define KITH_QUERY_DNS_TELL_H
 
 #include "query/front/dns/dns.h"
+#include "query/front/dns/dns_why.h"
 #include "query/codec/out.h"
-
-/* Why an instance is named, or is not: the first that holds. Columns: name, word, meaning. */
-#define KITH_DNS_WHYS(X) \
-	X(NAMED, "named", "it is in the answer") \
-	X(TYPE, "type", "it has no record of the requested type") \
-	X(LIMIT, "limit", "the answer is full, or has reached dns.max-addresses") \
-	X(GONE, "gone", "its host failed, left, or is unconfirmed or quarantined") \
-	X(UNREACHABLE, "unreachable", "this host has no direct path to its host") \
-	X(DRAINED, "drained", "it is in maintenance") \
-	X(CRITICAL, "critical", "its checks fail") \
-	X(SILENT, "silent", "its host did not answer this host's last probe") \
-	X(EJECTED, "ejected", "its circuit breaker is open") \
-	X(WARNING, "warning", "its checks warn, and dns.only-passing is set") \
-	X(ZONE, "zone", "it is not in the requested zone") \
-	X(TAG, "tag", "it lacks the requested tag") \
-	X(IDLE, "idle", "its weight is 0, and other instances are available") \
-	X(FAR, "far", "dns.prefer omits it: enough other instances are nearer")
 
 /* `type`: "SRV", or nothing for all; a name in none of our domains is one of the first. KITH_EINVAL, with a
  * sentence (size >= 80): it is no name or type. Else the map that is open gets what kith.dns tells
