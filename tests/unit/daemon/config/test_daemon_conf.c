@@ -175,6 +175,19 @@ static void settings_that_contradict(void **state)
 					"timing.probe-interval (2s)\n");
 }
 
+static void forgetting_after_over_three_days_is_a_warning(void **state)
+{
+	(void)state;
+	tmpdir_write(&dir, "kith.conf", "[timing]\nforget-after = 3d\n");
+	assert_int_equal(load(), 0);
+	assert_string_equal(kith_conf_warnings(conf), "");
+	kith_conf_free(&conf);
+	tmpdir_write(&dir, "kith.conf", "[timing]\nforget-after = 73h\n");
+	assert_int_equal(load(), 0);
+	assert_non_null(strstr(kith_conf_warnings(conf),
+			       "kith.conf:2: timing.forget-after: warning: 73h is longer than"));
+}
+
 static void too_many_values(void **state)
 {
 	(void)state;
@@ -234,6 +247,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_command_line_wins, setup, teardown),
 		cmocka_unit_test_setup_teardown(all_mistakes_at_once, setup, teardown),
 		cmocka_unit_test_setup_teardown(settings_that_contradict, setup, teardown),
+		cmocka_unit_test_setup_teardown(forgetting_after_over_three_days_is_a_warning, setup, teardown),
 		cmocka_unit_test_setup_teardown(too_many_values, setup, teardown),
 		cmocka_unit_test_setup_teardown(files_that_cannot_be_read, setup, teardown),
 		cmocka_unit_test_setup_teardown(printed_with_origins, setup, teardown),
