@@ -54,6 +54,11 @@ void kith_checks_excuse_pauses(struct kith_checks *c)
 	kith_checks_set_deadline(c);
 }
 
+bool kith_checks_are_pauses_excused(const struct kith_checks *c)
+{
+	return c->excuses_pauses;
+}
+
 kith_us kith_ttl_deadline(const struct kith_checks *c, const struct entry *e)
 {
 	if (!c->excuses_pauses || e->due == KITH_NEVER)

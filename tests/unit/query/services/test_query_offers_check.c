@@ -254,6 +254,43 @@ static void a_pause_at_the_deadline_leaves_time_to_read(void **state)
 	assert_int_equal(expiry(0), 21 * KITH_SECOND);
 }
 
+/* Follows the deadlines, but for one pause. Returns when a service that is critical from the start
+ * and may stay so for ten minutes is removed. */
+static kith_us removal(bool is_span_of_check, kith_us pause_at, kith_us pause_us)
+{
+	struct kith_definition a = checked("a", "x");
+	kith_us at = now;
+
+	*(is_span_of_check ? &a.checks[0].deregister_after_ms : &a.deregister_after_ms) = 600000;
+	kith_checks_excuse_pauses(checks());
+	put(now, &a, NULL);
+	say(now, "x", KITH_SERVICE_CRITICAL);
+	while (kith_offers_find(offers, "a") != NULL) {
+		at = kith_offers_deadline(offers);
+		if (at > now + pause_at && at < now + pause_at + pause_us)
+			at = now + pause_at + pause_us;
+		kith_offers_tick(offers, at);
+	}
+	return at - now;
+}
+
+static void a_suspend_does_not_count_towards_the_removal(void **state)
+{
+	static const kith_us pauses_s[] = {0, 30, 595, 3600};
+
+	(void)state;
+	for (int i = 0; i < 8; i++) {
+		const kith_us pause_us = pauses_s[i / 2] * KITH_SECOND;
+
+		/* The first seconds of a pause cannot be told from an idle loop. */
+		assert_in_range(removal(i % 2, 2 * KITH_SECOND, pause_us) - pause_us,
+				595 * KITH_SECOND, 600 * KITH_SECOND);
+		assert_in_range(removal(i % 2, 500 * KITH_SECOND, pause_us) - pause_us,
+				595 * KITH_SECOND, 600 * KITH_SECOND);
+		node->dropped_count = node->put_count = 0;
+	}
+}
+
 static void stop_for(kith_us down_us)
 {
 	char about[KITH_SERVICE_ID_MAX + 1];
@@ -307,6 +344,7 @@ int main(void)
 		TEST(a_ttl_expires_on_time_and_keeps_its_output_private),
 		TEST(pauses_delay_an_expiry_but_do_not_prevent_it),
 		TEST(a_pause_at_the_deadline_leaves_time_to_read),
+		TEST(a_suspend_does_not_count_towards_the_removal),
 		TEST(a_stop_suspends_a_ttl_within_a_bound),
 		TEST(a_reload_removes_only_configured_checks),
 	};
