@@ -55,6 +55,20 @@ ask b -q register api:81 --fail-open --check-ttl 1h
 ask c -q register api:81 --check-ttl 1h
 check "of two critical instances, the one that fails open is in" until_true holds api b
 check "with that reason" shows 'critical, but failing open'
+# consul-template keeps the instances whose worst check has a status behind the bar, by default passing.
+template_keeps() {
+	kept=$(sed -n 's/^{{ range service "web|\([a-z,]*\)" }}.*/\1/p' "$top_srcdir/man/kith-consul.7" | tr , '|')
+	curl -fsS -m 20 --noproxy '*' --unix-socket "$tmp/a.sock.http" \
+		"http://kith/v1/health/checks/api?filter=Node==b" | grep -qE "\"Status\":\"(${kept:-passing})\""
+}
+claim="and the manual's recipe for consul-template keeps it"
+if "${kithd:?}" -VV | grep -q '^no HTTP'; then
+	skip "$claim" "by design: this kithd is built without HTTP"
+elif ! command -v curl >/dev/null; then
+	skip "$claim" "curl is missing"
+else
+	check "$claim" template_keeps
+fi
 ask c -q check api pass
 check "until another one passes" until_true holds api c
 
