@@ -26,7 +26,7 @@ check "also in the template" checks_its_start "$top_builddir/kithd@.service"
 ready_limit() { # UNIT STATE [LIMIT]
 	sed -n "/^ExecStart=/,\$ { s/^ExecStart=[^']*'//; s/' %i\$//; s/[\$][\$]/\$/g; s|[^ ]*/kith wait|kith wait|; p; }" \
 		"$top_builddir/kith-ready@.service" | job=$1 state=$2 KITH_READY_LIMIT=${3-} sh -c '
-		kith() { echo "$4"; return 1; }
+		kith() { echo "$4" | grep -xE "0|([0-9.]+(ns|ms|s|m|h|d))+" && return 1; return 2; }
 		systemctl() { for pattern; do case $job in $pattern) echo "7 $job start $state"; esac; done; }
 		eval "$(cat)"' kithd | tail -n 1
 }
@@ -35,15 +35,23 @@ check "a tunnel that is starting keeps the whole wait" test "$(ready_limit wg-qu
 check "and so does any other unit" test "$(ready_limit nginx.service waiting)" = 45s
 check "OpenVPN does not wait for name lookups, so it shortens nothing" \
 	test "$(ready_limit openvpn-client@office.service waiting)" = 45s
-check "a drop-in sets the limit" test "$(ready_limit nginx.service waiting 2m)" = 2m
-check "also while a tunnel waits" test "$(ready_limit wg-quick@wg0.service waiting 45s)" = 45s
+limit_is() { [ "$(ready_limit "${3-nginx.service}" waiting "$1")" = "$2" ]; } # VALUE LIMIT [UNIT]
+check "a drop-in may use a duration that only kith knows" limit_is 5000000000ns 5000000000ns
+check "a value that is no time span keeps the usual limit" limit_is soon 45s
+check "also if it looks like an option" limit_is --version 10s wg-quick@wg0.service
 
 if ! command -v systemd-analyze >/dev/null; then
+	skip "a drop-in sets the limit" "systemd-analyze is missing"
 	skip "systemd understands the service" "systemd-analyze is missing"
 	skip "the cage is tight" "systemd-analyze is missing"
 	done_testing
 	exit
 fi
+for row in 2m=120000ms 1.5s=1500ms 0=0ms 1d1h=90000000ms 2min=120000ms 90=90000ms '1min 30s=90000ms' \
+	1us=1ms infinity=315360000000ms; do
+	check "a drop-in sets the limit ${row%=*}" limit_is "${row%=*}" "${row#*=}"
+done
+check "also while a tunnel waits" limit_is 45s 45000ms wg-quick@wg0.service
 tmp=$(mktemp -d) || exit 99
 trap 'rm -rf "$tmp"' EXIT
 
