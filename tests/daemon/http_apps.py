@@ -15,6 +15,7 @@ from interop import until
 APPS, READERS = [group for group in grp.getgrall() if group.gr_gid != 0][:2]
 ANN, BOB = (61001, APPS.gr_gid), (61002, APPS.gr_gid)
 READER, STRANGER = (61003, READERS.gr_gid), (61004, 61004)
+ROOT = (0, 0)
 READS = set("version status ready members member why rtt dns changes services pick failovers failover "
             "fleet counts checks stats watch_services watch_members openapi.json".split())
 WRITES = {"register", "deregister", "check", "maintenance"}
@@ -26,7 +27,7 @@ class Daemon(http_lib.Daemon):
 
 
 def each_route_needs_its_right(d):
-    for user, allowed in (STRANGER, set()), (READER, READS), (ANN, READS | WRITES):
+    for user, allowed in (STRANGER, set()), (READER, READS), (ANN, READS | WRITES), (ROOT, READS | WRITES):
         for method, path, operation in d.operations():
             name = re.sub("^kith.|^/kith/v1/", "", operation.get("operationId", path))
             status = d.request(method, re.sub("{.*?}", "x", path), user=user).getresponse().status
@@ -42,16 +43,27 @@ def a_service_belongs_to_its_user(d):
         disturb()
         d.call("POST", "checks/web", {"health": "passing"}, user=ANN)
         assert d.call("GET", "services?all", user=READER)["services"][0]["owner_uid"] == ANN[0]
-        for user in ANN, BOB, READER:
+        for user in ANN, BOB, READER, ROOT:
             assert ("secret" in str(d.call("GET", "checks", user=user))) == (user == ANN)
         for request in [("PUT", "services/web", web), ("DELETE", "services/web"),
                         ("POST", "checks/web", {"health": "critical"}),
                         ("POST", "maintenance", {"on": True, "id": "web"}),
                         ("POST", "maintenance", {"on": True})]:
             d.call(*request, user=BOB, status=403)
+            d.call(*request, user=ROOT, status=403)
     d.call("DELETE", "services/web", user=ANN)
     until(lambda: ("http", ANN[0]) in [(e["interface"], e["uid"])
                                        for e in d.call("GET", "history")["history"]])
+
+
+def root_is_an_application(d):
+    d.call("PUT", "services/db", {"name": "db"})
+    d.call("PUT", "services/web", {"name": "web"}, user=ROOT)
+    d.restart()
+    assert d.call("GET", "services?name=web", user=ROOT)["services"][0]["owner_uid"] == 0
+    d.call("DELETE", "services/db", user=ROOT, status=403)
+    d.call("DELETE", "services/web", user=ANN, status=403)
+    d.call("DELETE", "services/web", user=ROOT)
 
 
 def keys_and_rates_are_separate(d):
@@ -103,5 +115,5 @@ if os.geteuid() != 0:
     skip_all("it needs root")
 else:
     http_lib.main(Daemon, [each_route_needs_its_right, a_service_belongs_to_its_user,
-                           keys_and_rates_are_separate, one_user_locks_out_nobody,
+                           root_is_an_application, keys_and_rates_are_separate, one_user_locks_out_nobody,
                            a_body_shapes_only_its_own_answer, the_socket_goes_with_its_settings])

@@ -62,7 +62,7 @@ enum kith_access kith_grants_access(const struct kith_grants *g, int fd)
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0 || peer.uid == (uid_t)-1)
 		return access;
 	groups = peer_groups(fd, &count);
-	if (covers(&g->app, &peer.gid, 1) || covers(&g->app, groups, count))
+	if (peer.uid == 0 || covers(&g->app, &peer.gid, 1) || covers(&g->app, groups, count))
 		access = KITH_ACCESS_APP;
 	else if (covers(&g->read, &peer.gid, 1) || covers(&g->read, groups, count))
 		access = KITH_ACCESS_READ;

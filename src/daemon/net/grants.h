@@ -22,7 +22,8 @@ struct kith_grants {
 
 /* Reads control.app-group and control.read-group. Returns false if they grant nothing. */
 bool kith_grants_read(struct kith_grants *g, const struct kith_conf *c);
-/* Returns the access of the socket's peer, which is never KITH_ACCESS_FULL. */
+/* Returns the access of the socket's peer, which is never KITH_ACCESS_FULL. Root counts as an
+ * application in any group, so that a program behaves alike under every user. */
 enum kith_access kith_grants_access(const struct kith_grants *g, int fd);
 
 #endif

@@ -142,7 +142,8 @@ void kith_watchers_push(struct kith_app *s, struct kith_conns *conns)
 /* Applies one item of "set". A query that kithd cannot follow gets a slot without a feed. */
 static int set(struct kith_request *r, struct kith_watcher *w, struct kith_value item)
 {
-	struct kith_feed_query query = {.user = r->access != KITH_ACCESS_FULL ? r->caller.uid : 0};
+	struct kith_feed_query query = {.user = r->access != KITH_ACCESS_FULL ? r->caller.uid + 1
+									      : 0};
 	struct kith_bytes kind = {0};
 	char why[KITH_EXPR_WHY_MAX];
 	struct slot slot = {0};

@@ -26,7 +26,7 @@ enum {
 };
 
 struct kith_feed_query {
-	uint32_t user; /* the uid of an application; 0 for a client with full access */
+	uint32_t user; /* 1 + the uid of an application; 0 for a client with full access */
 	bool is_members;
 	bool lists_all;		  /* also left members, or unusable instances */
 	struct kith_bytes name;	  /* a glob of services; empty: all */

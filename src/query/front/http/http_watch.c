@@ -115,7 +115,8 @@ static bool is_over_quota(const struct kith_http_call *c)
 			KITH_CONTAINER(at, struct kith_http_call, in_streams);
 		uint32_t i = 0;
 
-		if (other->r.access == KITH_ACCESS_FULL || other->r.caller.uid != c->r.caller.uid)
+		if (other->r.access == KITH_ACCESS_FULL || other->r.caller.uid != c->r.caller.uid ||
+		    other->r.caller.has_uid != c->r.caller.has_uid)
 			continue;
 		while (i < count && feeds[i] != other->watch.feed)
 			i++;

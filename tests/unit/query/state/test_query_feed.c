@@ -357,13 +357,12 @@ static void a_query_beyond_a_limit_is_left_to_downloads(void **state)
 	assert_int_equal(w.app.counters.watches_over_limit, 2);
 }
 
-static void one_user_leaves_room_for_others(void **state)
+static void fill_share(uint32_t uid)
 {
 	enum { SHARE = KITH_FEEDS_FILTERED_MAX / KITH_FEED_USER_SHARE };
 	char filter[32];
 
-	(void)state;
-	watcher = kith_rpc_open_limited(w.server, w.t, KITH_ACCESS_READ, 1000, NULL);
+	watcher = kith_rpc_open_limited(w.server, w.t, KITH_ACCESS_READ, uid, NULL);
 	rpc_ask(&w, watcher, "handshake", 0, "{'Version':1}");
 	rpc_take(&w, watcher);
 	for (int i = 0; i <= SHARE; i++) {
@@ -372,6 +371,18 @@ static void one_user_leaves_room_for_others(void **state)
 					 KITH_SOURCE_WATCH,
 				 i < SHARE);
 	}
+}
+
+static void one_user_leaves_room_for_others(void **state)
+{
+	(void)state;
+	fill_share(1000);
+}
+
+static void root_has_the_same_share_on_the_application_socket(void **state)
+{
+	(void)state;
+	fill_share(0);
 }
 
 static void a_rescan_takes_turns_and_misses_no_row(void **state)
@@ -428,6 +439,7 @@ int main(void)
 		TEST(many_rows_come_in_pages_and_many_removals_as_a_snapshot),
 		TEST(a_query_beyond_a_limit_is_left_to_downloads),
 		TEST(one_user_leaves_room_for_others),
+		TEST(root_has_the_same_share_on_the_application_socket),
 		TEST(a_rescan_takes_turns_and_misses_no_row),
 	};
 
