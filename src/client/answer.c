@@ -259,11 +259,16 @@ static void read_run(struct kith_row *t, struct kith_value from)
 
 static void read_candidate(struct kith_row *t, struct kith_value from)
 {
+	struct kith_bytes reason = {NULL, 0};
+
 	t->owner = kith_client_owner(&t->service);
 	t->hash = kith_rendezvous_instance(&t->owner, kith_bytes_of(t->service.id));
 	t->is_candidate = kith_reply_bool(from, "steady", true);
 	t->is_stale = kith_reply_bool(from, "stale", false);
+	(void)kith_value_text(kith_value_get(from, "reason"), &reason);
+	t->is_doubted = t->kind == KITH_ROW_SILENT && !kith_bytes_are(reason, "unreachable");
 	digest(t, t->is_candidate);
+	digest(t, t->is_doubted);
 }
 
 struct kith_row *kith_row_new(enum kith_row_kind kind, struct kith_bytes key, struct kith_value from)

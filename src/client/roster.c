@@ -160,7 +160,7 @@ static kith_us doubted_since(const struct entry *e, kith_us now, kith_us *until)
 	const struct kith_breaker *b = &e->shared->breaker;
 	kith_us since = KITH_NEVER;
 
-	if (e->row->kind == KITH_ROW_SILENT)
+	if (e->row->is_doubted)
 		return -1;
 	if (!atomic_load(&e->shared->is_open))
 		return KITH_NEVER;
@@ -182,11 +182,21 @@ static int latest_first(const void *a, const void *b)
 	return (int)x->candidate.place - (int)y->candidate.place;
 }
 
+/* Beside an instance without a path, the answer may hold last resorts that other hosts never pick. */
+static bool has_pathless(const struct kith_roster *r)
+{
+	for (const struct entry *e = r->all; e < r->all + r->count; e++)
+		if (e->row->kind == KITH_ROW_SILENT && !e->row->is_doubted)
+			return true;
+	return false;
+}
+
 struct kith_ranking *kith_ranking_new(const struct kith_roster *r, kith_us now)
 {
 	struct doubt *doubts = malloc((r->count + 1) * sizeof(*doubts));
 	struct kith_ranking *k =
 		doubts != NULL ? calloc(1, sizeof(*k) + r->count * sizeof(*k->all)) : NULL;
+	const bool only_candidates = has_pathless(r);
 	uint32_t doubtful = 0;
 
 	if (k == NULL) {
@@ -198,6 +208,8 @@ struct kith_ranking *kith_ranking_new(const struct kith_roster *r, kith_us now)
 	for (const struct entry *e = r->all; e < r->all + r->count; e++) {
 		const kith_us since = doubted_since(e, now, &k->until);
 
+		if (only_candidates && !e->row->is_candidate)
+			continue;
 		if (since == KITH_NEVER)
 			k->all[k->count++] = e->candidate;
 		else

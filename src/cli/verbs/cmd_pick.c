@@ -79,7 +79,8 @@ const struct kith_verb kith_verb_pick = {
 	.help = "Maps KEY to a usable instance of the service --of, by weight, and prints its\n"
 		"address. Hosts that see the same instances pick the same one. If an instance\n"
 		"disappears, only its keys move. This is not a lock: two hosts can briefly see\n"
-		"different instances. -v adds the host and id. Exits with 1 if none is usable.",
+		"different instances. -v adds the host and id. Exits with 1 if none is usable.\n"
+		"An instance without a port gets its keys even if this host cannot reach it.",
 	.example = "--of web user-42",
 	.flags = kith_pick_flags,
 	.operands_min = 1,

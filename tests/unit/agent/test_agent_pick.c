@@ -123,6 +123,23 @@ static void both_pick_the_same_records_in_the_same_order(void **state)
 	assert_true(total > 4000);
 }
 
+static void workers_without_a_path_keep_their_keys(void **state)
+{
+	(void)state;
+	rpc_world_init_small(&w, NULL, NULL, 16);
+	agent.node = w.node;
+	agent.picks = kith_pick_cache_new();
+	for (char name[] = "a"; name[0] <= 'e'; name[0]++) {
+		const struct kith_member *m = fake_node_add(w.node, name, KITH_STATUS_ALIVE, 0);
+
+		fake_node_offer(w.node, m, "web", name[0] == 'e' ? 80 : 0)->unreachable = true;
+	}
+	w.node->relayed = ~1u;
+	assert_int_equal(compare("all", 16), 4);
+	kith_pick_cache_free(&agent.picks);
+	rpc_world_fini(&w);
+}
+
 /* These are the owners that 1.3.0 picks. A change would move keys during an upgrade. */
 static void keys_keep_their_owners(void **state)
 {
@@ -171,6 +188,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_pick_the_same_records_in_the_same_order),
+		cmocka_unit_test(workers_without_a_path_keep_their_keys),
 		cmocka_unit_test(keys_keep_their_owners),
 		cmocka_unit_test(bad_arguments_are_refused),
 	};

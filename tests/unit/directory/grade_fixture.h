@@ -74,6 +74,7 @@ static inline void settle(void)
 		web[i].silent = m->silent;
 		web[i].quarantined = m->quarantined;
 		web[i].unconfirmed = m->unconfirmed;
+		web[i].unreachable = (w.rpc.node->relayed >> i & 1) != 0;
 	}
 	http_run(&w, 10 * KITH_MS);
 }

@@ -190,6 +190,59 @@ static void quarantine_omits_an_instance_but_moves_no_key(void **state)
 	assert_null(strstr(w.text, "steady")); /* kith wait does not count the instance */
 }
 
+/* Returns the hosts of the reply's instances, up to the key `end`. */
+static unsigned hosts_of(const char *request, const char *end)
+{
+	static const char node[] = "\"node\":\"n";
+	unsigned set = 0;
+
+	settle();
+	http_is(&w, request, 200);
+	for (const char *p = w.text; (p = strstr(p, node)) != NULL && strstr(p, end) != NULL; p++)
+		set |= 1u << (p[strlen(node)] - '0');
+	return set;
+}
+
+static unsigned picked_hosts(void)
+{
+	return hosts_of("GET /kith/v1/pick/web?key=k&count=16", "]");
+}
+
+static void a_pick_without_a_port_needs_no_path(void **state)
+{
+	(void)state;
+	for (int i = 0; i < HOSTS; i++)
+		web[i].port = 0;
+	w.rpc.node->relayed = ALL & ~3;
+	assert_int_equal(picked_hosts(), ALL);
+	assert_int_equal(hosts_of("GET /kith/v1/services", "\"total\""), 3);
+	http_holds(&w, "\"total\":2,\"quarantined\":[{\"name\":\"web\"");
+	assert_null(strstr(w.text, "steady")); /* kith wait counts only the usable ones */
+	assert_int_equal(hosts_of("GET /kith/v1/services?limit=1", "\"next\""), 1 | 4);
+
+	web[2].port = PORT;
+	web[3].ports = bytes("\x81\xa4grpc\x51");
+	web[4].maintenance = true;
+	web[5].health = KITH_SERVICE_CRITICAL;
+	assert_int_equal(picked_hosts(), 3 | 1 << 6);
+	w.rpc.node->members[6].status = KITH_STATUS_FAILED;
+	assert_int_equal(picked_hosts(), 3);
+}
+
+static void a_pick_without_a_port_fails_open_on_all_hosts_alike(void **state)
+{
+	(void)state;
+	w.rpc.node->relayed = ALL & ~1;
+	for (int i = 0; i < HOSTS; i++) {
+		web[i].port = 0;
+		web[i].meta = bytes("\x81\xaekith-fail-open\xa4true");
+		web[i].health = i == 1 ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL;
+	}
+	assert_int_equal(picked_hosts(), 2);
+	web[1].health = KITH_SERVICE_CRITICAL;
+	assert_int_equal(picked_hosts(), ALL);
+}
+
 static void an_omitted_instance_has_no_passing_check(void **state)
 {
 	(void)state;
@@ -318,6 +371,8 @@ int main(void)
 		TEST(all_interfaces_agree_and_keep_the_floor),
 		TEST(silence_omits_wakes_and_keeps_the_steady_count),
 		TEST(quarantine_omits_an_instance_but_moves_no_key),
+		TEST(a_pick_without_a_port_needs_no_path),
+		TEST(a_pick_without_a_port_fails_open_on_all_hosts_alike),
 		TEST(an_omitted_instance_has_no_passing_check),
 		TEST(doubt_leaves_each_address_family_an_instance),
 		TEST(a_watcher_that_heard_of_silence_hears_of_the_return),

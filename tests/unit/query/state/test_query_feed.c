@@ -79,6 +79,7 @@ static void settle(void)
 		s->status = m->status;
 		s->silent = m->silent;
 		s->quarantined = m->quarantined;
+		s->unreachable = i < HOSTS && (w.node->relayed >> i & 1) != 0;
 	}
 	w.node->view.changes++;
 	kith_directory_expire(&w.directory);
@@ -165,8 +166,10 @@ static void compare_services(const struct kith_topic *t)
 		assert_int_equal(s->weight, kith_reply_uint(item, "weight", 0));
 		downloaded += kith_reply_bool(item, "steady", true);
 	}
-	downloaded += kith_value_count(kith_value_get(reply.root, "silent")) +
-		      kith_value_count(kith_value_get(reply.root, "quarantined"));
+	for (walk = kith_value_walk(kith_value_get(reply.root, "silent"));
+	     kith_value_next(&walk, &item);)
+		downloaded += kith_reply_bool(item, "steady", true);
+	downloaded += kith_value_count(kith_value_get(reply.root, "quarantined"));
 	assert_int_equal(downloaded, t->copy->candidate_count);
 	if (strcmp(t->key.name, "web") != 0)
 		return;
@@ -245,12 +248,21 @@ static void change(struct kith_rng *rng, bool is_exotic)
 	}
 }
 
-static void copies_equal_the_plain_answers(void **state)
+static void change_path_or_port(struct kith_rng *rng)
+{
+	const uint32_t host = kith_rng_below(rng, HOSTS);
+
+	if (kith_rng_below(rng, 2) == 0)
+		w.node->relayed ^= 1u << host & ~1u; /* the first member is this host */
+	else
+		w.node->services[host].port = kith_rng_below(rng, 4) == 0 ? 80 : 0;
+}
+
+static void compare_under_changes(bool is_partial)
 {
 	static const char *const filters[] = {"", "zone=b", "state!=suspect", "health=passing"};
 	struct kith_rng rng;
 
-	(void)state;
 	kith_rng_init(&rng, (const uint8_t[16]){1});
 	for (int i = 0; i < 4; i++) {
 		watch(KITH_TOPIC_SERVICES, "web", filters[i]);
@@ -266,6 +278,8 @@ static void copies_equal_the_plain_answers(void **state)
 		if (step % 50 == 0)
 			w.node->view.answered = w.t.now;
 		change(&rng, step > 1500);
+		if (is_partial)
+			change_path_or_port(&rng);
 		if (step % 100 > 80)
 			w.node->members[kith_rng_below(&rng, HOSTS)].status = KITH_STATUS_FAILED;
 		settle();
@@ -278,6 +292,33 @@ static void copies_equal_the_plain_answers(void **state)
 							      : compare_services)(topics.all[i]);
 	}
 	assert_int_equal(snapshots, topics.count);
+}
+
+static void copies_equal_the_plain_answers(void **state)
+{
+	(void)state;
+	compare_under_changes(false);
+}
+
+static void copies_equal_the_plain_answers_in_a_partial_mesh(void **state)
+{
+	(void)state;
+	compare_under_changes(true);
+}
+
+static void a_copy_picks_among_workers_without_a_path(void **state)
+{
+	const struct kith_topic *t = watch(KITH_TOPIC_SERVICES, "web", "");
+
+	(void)state;
+	for (int i = 0; i < HOSTS; i++)
+		w.node->services[i].port = 0;
+	w.node->relayed = ~1u;
+	settle();
+	follow();
+	assert_int_equal(t->copy->answer.count, 1);
+	assert_int_equal(t->copy->candidate_count, HOSTS);
+	compare_services(t);
 }
 
 static void a_push_has_one_row_and_precedes_other_replies(void **state)
@@ -434,6 +475,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(copies_equal_the_plain_answers),
+		TEST(copies_equal_the_plain_answers_in_a_partial_mesh),
+		TEST(a_copy_picks_among_workers_without_a_path),
 		TEST(a_push_has_one_row_and_precedes_other_replies),
 		TEST(a_new_round_trip_costs_one_number_for_each_host),
 		TEST(many_rows_come_in_pages_and_many_removals_as_a_snapshot),
