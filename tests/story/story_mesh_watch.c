@@ -77,6 +77,23 @@ static void a_hub_misses_a_dead_branch_within_a_period(void **state)
 	cluster_free(&c);
 }
 
+/* The branch returns by a sync, and dies before its first ping. */
+static void a_hub_expects_a_ping_from_a_branch_that_has_returned(void **state)
+{
+	struct cluster *c = mesh_running(1, 0, MANY);
+
+	(void)state;
+	cluster_power_off(c, BOB);
+	cluster_run(c, 60 * S);
+	mesh_start(c, BOB);
+	cluster_wait_status(c, HUB, BOB, KITH_STATUS_ALIVE, S);
+	cluster_run(c, AT_ONCE);
+	cluster_power_off(c, BOB);
+	assert_in_range(kith_mesh_watch_at(cluster_node(c, HUB), mesh_peer(c, HUB, BOB)),
+			cluster_clock(c, HUB), cluster_clock(c, HUB) + 2 * S);
+	cluster_free(&c);
+}
+
 static void a_hub_probes_a_suspect_behind_nat_at_once_and_only_through_hubs(void **state)
 {
 	struct cluster *c = mesh_running(HUBS, 0, MANY);
@@ -447,6 +464,7 @@ int main(void)
 		cmocka_unit_test(a_slow_branch_gets_little_more_than_keepalives),
 		cmocka_unit_test(a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good),
 		cmocka_unit_test(a_hub_misses_a_dead_branch_within_a_period),
+		cmocka_unit_test(a_hub_expects_a_ping_from_a_branch_that_has_returned),
 		cmocka_unit_test(a_hub_probes_a_suspect_behind_nat_at_once_and_only_through_hubs),
 		cmocka_unit_test(a_hub_probes_a_member_that_it_does_not_hear),
 		cmocka_unit_test(a_small_office_is_watched_although_its_hosts_probe_each_other),

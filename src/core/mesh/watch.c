@@ -133,9 +133,9 @@ struct kith_peer *kith_mesh_next_hub(struct kith_node *n)
 
 /* --- at a hub -------------------------------------------------------------------------------- */
 
-/* The next ping is expected after the same gap as this one, because the branch may have a longer
- * period than the hub. It cannot be due before all hubs have had their turn. Another hub needs no
- * watching, because the branches ping it. */
+/* The last two gaps between its pings show the branch's period, which may be longer than the hub's.
+ * The shorter gap counts, because the other may include an absence. No ping is due before all hubs
+ * have had their turn. Another hub needs no watching, because the branches ping it. */
 void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
 {
 	const kith_us least_us = (n->mesh->hubs + 1) * n->timing.period;
@@ -144,9 +144,13 @@ void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
 	if (!n->mesh->is_hub || kith_mesh_is_hub(n, p))
 		return;
 	l = kith_mesh_link(n, p);
-	if (l->pinged_at != KITH_NEVER)
-		l->ping_due_at = n->now + kith_us_max(least_us, n->now - l->pinged_at) +
-				 n->timing.probe_timeout;
+	if (l->pinged_at != KITH_NEVER) {
+		const kith_us gap_us = n->now - l->pinged_at;
+
+		l->ping_due_at = n->now + n->timing.probe_timeout +
+				 kith_us_max(least_us, kith_us_min(gap_us, l->ping_gap_us));
+		l->ping_gap_us = gap_us;
+	}
 	l->pinged_at = n->now;
 }
 
