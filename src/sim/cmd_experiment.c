@@ -51,6 +51,7 @@ const struct sim_flag sim_experiment_flags[] = {
 	{"day", "T", "availability: simulated time (24h)"},
 	{"classic", NULL, "availability: answers follow member states alone"},
 	{"down", "T", "availability: time without a daemon in each host's upgrade (500ms)"},
+	{"restarted", "N", "branches, laptops: hubs that restart 3 s before each fault (0)"},
 	{"crashed", "N", "crash: hosts that fail at once (10)"},
 	{"silent", NULL, "crash: power the hosts off, so that probes time out"},
 	{"loss", "P,...", "change (0%,30%), insiders (30%), join (10%,20%,30%), star (0%,5%): packet loss"},

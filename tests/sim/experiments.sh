@@ -248,6 +248,9 @@ run branches --clear --hosts 63 --runs 1 --loss 0% --json
 check "three hubs watch 60 branches without a false failure" exits 0
 check "deaths and changes are known soon, and a branch sends little" holds \
 	'rows[0]["death_s"] < 12 and rows[0]["outage_s"] < 20 and rows[0]["change_s"] < 0.5 and rows[0]["branch_B_per_s"] < 120'
+run branches --clear --hosts 63 --runs 1 --loss 0% --restarted 2 --json
+check "nor is there one just after two hubs have restarted" exits 0
+check "and a death is known as soon" holds 'rows[0]["death_s"] < 12 and rows[0]["hub_in_death_KB"] > 0'
 run laptops --clear --hosts 150 --runs 1 --loss 0% --json
 check "laptops beside 100 servers have no false failure" exits 0
 check "and send little" holds 'rows[0]["branch_B_per_s"] < 250'

@@ -9,7 +9,7 @@
 #include <kith/types.h>
 #include <stdbool.h>
 
-enum { SIM_FLAGS_MAX = 32 };
+enum { SIM_FLAGS_MAX = 40 };
 
 struct sim_flag {
 	const char *name;  /* long name; NULL ends a table */

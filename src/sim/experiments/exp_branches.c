@@ -5,7 +5,7 @@
  * the hubs, except for 50.
  *
  * All hosts start at once. After a rest, a branch changes a tag, another loses power, and then a
- * third of the branches are cut off.
+ * third of the branches are cut off. Some hubs may restart shortly before each of those faults.
  */
 #include "sim/experiments/experiment.h"
 #include "sim/world/claims.h"
@@ -21,11 +21,13 @@ static const struct sim_table tables[] = SIM_ONE_TABLE(
 	"meshes", {"hosts", "", 0}, {"loss", "%", 0}, {"false", "", 0}, {"start", "s", 1},
 	{"start_max", "s", 1}, {"hub_in_start", "MB", 0}, {"change", "s", 2},
 	{"change_max", "s", 2}, {"death", "s", 1}, {"death_max", "s", 1}, {"outage", "s", 1},
-	{"outage_max", "s", 1}, {"branch", "B/s", 0}, {"hub", "B/s", 0});
+	{"outage_max", "s", 1}, {"branch", "B/s", 0}, {"hub", "B/s", 0}, {"hub_in_death", "KB", 0},
+	{"hub_in_outage", "MB", 1});
 
 struct sums {
 	uint32_t false_failures;
 	struct sim_samples start, hub_in_start, change, death, outage, branch, hub;
+	struct sim_samples hub_in_death, hub_in_outage;
 };
 
 /* Hosts from `first` up to, but without, `end`. */
@@ -112,7 +114,31 @@ static void measure_rest(struct cluster *c, struct hosts branches, struct sums *
 	sim_samples_add(&s->hub, (mean_bytes(c, hubs) - hub_bytes) / rest_s);
 }
 
-static void measure(struct cluster *c, struct hosts branches, struct sums *s)
+static void restart_hubs(struct cluster *c, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		cluster_keep(c, i);
+		(void)cluster_announce_restart(c, i, 30);
+		cluster_run(c, 100 * KITH_MS);
+		cluster_restart(c, i);
+		cluster_set_seeds(c, i);
+	}
+	if (count > 0)
+		cluster_run(c, 3 * KITH_SECOND);
+}
+
+/* Returns the bytes that a hub sends until all know of the loss. */
+static double measure_loss(struct cluster *c, struct hosts lost, struct sim_samples *times)
+{
+	const struct hosts hubs = {0, HUBS};
+	const double before_bytes = mean_bytes(c, hubs);
+
+	sim_samples_add_us(times,
+			   cluster_wait(c, patience_us, all_see_loss, &lost, "all see the loss"));
+	return mean_bytes(c, hubs) - before_bytes;
+}
+
+static void measure(struct cluster *c, struct hosts branches, uint32_t restarted, struct sums *s)
 {
 	struct hosts dead = {c->count - 1, c->count};
 	struct hosts cut = {dead.first - (branches.end - branches.first) / 3, dead.first};
@@ -125,17 +151,18 @@ static void measure(struct cluster *c, struct hosts branches, struct sums *s)
 	(void)cluster_tag(c, branches.first, "role", "db");
 	sim_samples_add_us(&s->change, cluster_wait(c, patience_us, all_see_tag, &branches.first,
 						    "all see the tag"));
+	restart_hubs(c, restarted);
 	cluster_power_off(c, dead.first);
-	sim_samples_add_us(&s->death,
-			   cluster_wait(c, patience_us, all_see_loss, &dead, "all see the death"));
+	sim_samples_add(&s->hub_in_death, measure_loss(c, dead, &s->death) / 1e3);
 	cluster_run(c, rest_us / 3);
+	restart_hubs(c, restarted);
 	for (uint32_t i = cut.first; i < cut.end; i++)
 		cluster_cut_off(c, i);
-	sim_samples_add_us(&s->outage,
-			   cluster_wait(c, patience_us, all_see_loss, &cut, "all see the outage"));
+	sim_samples_add(&s->hub_in_outage, measure_loss(c, cut, &s->outage) / 1e6);
 }
 
-static bool run_row(struct sim_trial *t, struct hosts branches, uint32_t loss_ppm)
+static bool run_row(struct sim_trial *t, struct hosts branches, uint32_t loss_ppm,
+		    uint32_t restarted)
 {
 	struct sums s = {0};
 
@@ -144,7 +171,7 @@ static bool run_row(struct sim_trial *t, struct hosts branches, uint32_t loss_pp
 
 		sim_progress(t, "%u hosts, run %u of %u", c->count, run + 1, t->runs);
 		start_all(c, branches.first, loss_ppm);
-		measure(c, branches, &s);
+		measure(c, branches, restarted, &s);
 		cluster_free(&c);
 	}
 	sim_result_row(&t->result, &tables[0],
@@ -155,9 +182,11 @@ static bool run_row(struct sim_trial *t, struct hosts branches, uint32_t loss_pp
 			       sim_samples_at(&s.change, 500), sim_samples_at(&s.change, 1000),
 			       sim_samples_at(&s.death, 500), sim_samples_at(&s.death, 1000),
 			       sim_samples_at(&s.outage, 500), sim_samples_at(&s.outage, 1000),
-			       sim_samples_at(&s.branch, 500), sim_samples_at(&s.hub, 500)});
+			       sim_samples_at(&s.branch, 500), sim_samples_at(&s.hub, 500),
+			       sim_samples_at(&s.hub_in_death, 500),
+			       sim_samples_at(&s.hub_in_outage, 500)});
 	SIM_SAMPLES_FREE(&s.start, &s.hub_in_start, &s.change, &s.death, &s.outage, &s.branch,
-			 &s.hub);
+			 &s.hub, &s.hub_in_death, &s.hub_in_outage);
 	return s.false_failures == 0;
 }
 
@@ -166,8 +195,10 @@ static enum sim_exit run(struct sim_trial *t)
 	const bool has_servers = t->experiment == &sim_laptops;
 	enum sim_exit result = SIM_HELD;
 	struct sim_list losses;
+	uint64_t restarted;
 
 	if (!sim_has_hosts(t, HUBS + (has_servers ? LAPTOPS + 1 : BRANCHES_MIN)) ||
+	    !sim_args_number(t->args, "restarted", 0, HUBS, 0, &restarted) ||
 	    !sim_list_shares(t->args, "loss", "0%,2%", &losses))
 		return SIM_USAGE;
 	for (uint32_t i = 0; i < t->hosts.count; i++) {
@@ -175,7 +206,7 @@ static enum sim_exit run(struct sim_trial *t)
 		const struct hosts branches = {has_servers ? count - LAPTOPS : HUBS, count};
 
 		for (uint32_t k = 0; k < losses.count; k++)
-			if (!run_row(t, branches, (uint32_t)losses.values[k]))
+			if (!run_row(t, branches, (uint32_t)losses.values[k], (uint32_t)restarted))
 				result = SIM_BROKEN;
 	}
 	return result;
@@ -188,7 +219,7 @@ const struct sim_experiment sim_branches = {
 	.name = "branches",
 	.synopsis =
 		"three hubs watch branches behind NAT: a start, a change, a death and an outage",
-	.takes = " loss ",
+	.takes = " loss restarted ",
 	.hosts = "33,103",
 	.runs = 3,
 	.tables = tables,
@@ -199,7 +230,7 @@ const struct sim_experiment sim_branches = {
 const struct sim_experiment sim_laptops = {
 	.name = "laptops",
 	.synopsis = "the same with 50 laptops behind NAT beside many servers",
-	.takes = " loss ",
+	.takes = " loss restarted ",
 	.hosts = "150",
 	.runs = 3,
 	.tables = tables,
