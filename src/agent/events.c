@@ -20,8 +20,14 @@ struct kith_agent_queued {
 
 struct kith_agent_name {
 	struct kith_mid mid;
+	bool is_reached; /* as the program last saw it */
 	char name[KITH_NAME_MAX + 1];
 };
+
+static bool is_reached(const struct kith_node *node, const struct kith_member *m)
+{
+	return !m->unconfirmed && kith_node_reach(node, &m->mid) == KITH_REACH_DIRECT;
+}
 
 /* Returns whether the id has an entry, and its place in either case. */
 static bool find_name(const struct kith_agent_events *q, const struct kith_mid *mid, uint32_t *at)
@@ -39,7 +45,8 @@ static bool find_name(const struct kith_agent_events *q, const struct kith_mid *
 	return *at < q->name_count && memcmp(&q->names[*at].mid, mid, sizeof *mid) == 0;
 }
 
-static void remember_name(struct kith_agent_events *q, const struct kith_member *m)
+static void remember_name(struct kith_agent_events *q, const struct kith_node *node,
+			  const struct kith_member *m)
 {
 	uint32_t at;
 
@@ -49,6 +56,7 @@ static void remember_name(struct kith_agent_events *q, const struct kith_member 
 			return;
 		memmove(&q->names[at + 1], &q->names[at],
 			(q->name_count++ - at) * sizeof *q->names);
+		q->names[at].is_reached = is_reached(node, m);
 	}
 	q->names[at].mid = m->mid;
 	snprintf(q->names[at].name, sizeof q->names[at].name, "%s", m->name);
@@ -132,7 +140,7 @@ void kith_agent_events_add(struct kith_agent_events *q, const struct kith_node *
 	uint32_t at;
 
 	if (kith_node_member(node, &e->mid, &m) == 0)
-		remember_name(q, &m);
+		remember_name(q, node, &m);
 	if (problem != NULL)
 		push(q, KITH_AGENT_WARNING, problem, e);
 	else if (e->kind == KITH_EVENT_SERVICE)
@@ -151,6 +159,25 @@ static bool is_live(enum kith_status status)
 	return status != KITH_STATUS_FAILED && status != KITH_STATUS_LEFT;
 }
 
+static void add_service(struct kith_agent_events *q, const struct kith_node *node,
+			const struct kith_service *s, enum kith_service_change change)
+{
+	struct kith_event e = {
+		.kind = KITH_EVENT_SERVICE,
+		.change = change,
+		.mid = s->owner,
+		.from = s->status,
+		.to = s->status,
+		.health = s->health,
+		.maintenance = s->maintenance,
+		.unix_ms = kith_clock_unix_ms(),
+	};
+
+	snprintf(e.service, sizeof e.service, "%.*s", (int)s->name.len, s->name.p);
+	snprintf(e.service_id, sizeof e.service_id, "%.*s", (int)s->id.len, s->id.p);
+	kith_agent_events_add(q, node, &e);
+}
+
 void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_node *node)
 {
 	const int64_t unix_ms = kith_clock_unix_ms();
@@ -163,25 +190,43 @@ void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_no
 					     .to = m.status,
 					     .unix_ms = unix_ms};
 
-		remember_name(q, &m);
+		remember_name(q, node, &m);
 		if (!m.self && is_live(m.status))
 			kith_agent_events_add(q, node, &e);
 	}
-	for (uint64_t cursor = 0; kith_node_services(node, &cursor, &s);) {
-		struct kith_event e = {
-			.kind = KITH_EVENT_SERVICE,
-			.change = KITH_SERVICE_ADDED,
-			.mid = s.owner,
-			.health = s.health,
-			.maintenance = s.maintenance,
-			.unix_ms = unix_ms,
-		};
-
-		snprintf(e.service, sizeof e.service, "%.*s", (int)s.name.len, s.name.p);
-		snprintf(e.service_id, sizeof e.service_id, "%.*s", (int)s.id.len, s.id.p);
+	for (uint64_t cursor = 0; kith_node_services(node, &cursor, &s);)
 		if (is_live(s.status))
-			kith_agent_events_add(q, node, &e);
+			add_service(q, node, &s, KITH_SERVICE_ADDED);
+}
+
+/* The release from a quarantine and the return from a failure are events of their own. */
+static void follow_path(struct kith_agent_events *q, const struct kith_node *node,
+			const struct kith_member *m)
+{
+	struct kith_service s;
+	uint32_t at;
+
+	if (!find_name(q, &m->mid, &at) || q->names[at].is_reached == is_reached(node, m))
+		return;
+	q->names[at].is_reached = !q->names[at].is_reached;
+	for (uint32_t cursor = 0; kith_node_services_of(node, &m->mid, &cursor, &s);) {
+		s.unreachable = s.unconfirmed = false;
+		if (kith_service_is_usable(&s))
+			add_service(q, node, &s, KITH_SERVICE_CHANGED);
 	}
+}
+
+void kith_agent_events_paths(struct kith_agent_events *q, const struct kith_node *node)
+{
+	struct kith_delta delta;
+	struct kith_member m;
+	int result;
+
+	while ((result = kith_node_deltas(node, &q->delta_cursor, &delta)) == 1)
+		if (delta.kind == KITH_DELTA_MEMBER && kith_node_member(node, &delta.mid, &m) == 0)
+			follow_path(q, node, &m);
+	for (uint32_t cursor = 0; result != 0 && kith_node_members(node, &cursor, &m);)
+		follow_path(q, node, &m);
 }
 
 /* Programs may rely on a detail in every event but warnings and losses. */

@@ -14,6 +14,7 @@ struct kith_agent_events {
 	bool has_lost;
 	bool is_informed;  /* at the last report */
 	uint64_t messages; /* kith_node_messages() at the last report */
+	uint64_t delta_cursor; /* of kith_node_deltas() */
 	/* One for each member, by id: the node has no name for a member that it just forgot. */
 	struct kith_agent_name *names; /* owned */
 	uint32_t name_count, name_room;
@@ -27,6 +28,9 @@ void kith_agent_events_add(struct kith_agent_events *q, const struct kith_node *
 			   const struct kith_event *e);
 /* Reports the live members of a snapshot as joined, and their services as added. */
 void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_node *node);
+/* Reports each instance as changed that has become usable or unusable without an event of the node:
+ * a path has opened or closed, or its owner has been confirmed. */
+void kith_agent_events_paths(struct kith_agent_events *q, const struct kith_node *node);
 /* Reports that the view has become informed, or has ceased to be. See kith_node_readiness(). */
 void kith_agent_events_readiness(struct kith_agent_events *q, const char *cause);
 /* Queues one event for all user events, queries and results since the last such event. */

@@ -3,6 +3,7 @@
 """An embedded member with its default address, on networks that change."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -91,10 +92,37 @@ def a_floating_address(lab):
     wait_for(lambda: has_app_beside("fd05::100"), BOUND_S, "only the address without a service moves")
 
 
+def a_path_that_opens_and_closes(lab):
+    hub, server, agent = lab.hosts
+
+    def usable():
+        lines = re.findall(r"^usable(.*)\n", Path(agent.log).read_text(), re.M)
+        return set(lines[-1].split()) if lines else None
+
+    lab.admit(lab.hosts)
+    lab.net.split(server, agent)
+    lab.start([hub, server])
+    server.kith("register", "web:80")
+    hub.kith("wait", "service web>=1")
+    with open(agent.log, "ab") as log:
+        agent.process = agent.spawn(build(lab, "tests/lab/nat_member.c"), agent.state,
+                                    stdout=log, stderr=log)
+    wait_for(lambda: hub.kith("wait", "service web>=2")["reached"] and usable() == {"h3"}, BOUND_S,
+             "an agent that reads the services at each event lacks an unreachable instance")
+    wait_for(lambda: any(m.get("reach") == "relayed" for m in server.kith("members")["members"]), BOUND_S,
+             "the first greetings end")
+    lab.net.heal()
+    wait_for(lambda: usable() == {"h2", "h3"}, BOUND_S, "it gets an event when the path opens")
+    lab.net.split(server, agent)
+    wait_for(lambda: usable() == {"h3"}, BOUND_S, "and when the path closes")
+
+
 if Path(BUILD, ".libs/libkith.so").exists():
     run(scene([late_seed_name], hosts=2, families="4", cluster=False),
         scene([a_floating_address], hosts=2, families="4", cluster=False),
         scene([forgotten_everywhere], hosts=3, families="4", cluster=False),
+        scene([a_path_that_opens_and_closes], hosts=3, families="4", cluster=False,
+              conf="[network]\nmesh = partial\n"),
         scene([a_subnet_to_listen_on], hosts=2, families="4", cluster=False),
         scene([ipv6_only], hosts=2, families="6", cluster=False))
 skip_all("by design: no shared library was built")

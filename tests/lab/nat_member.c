@@ -1,10 +1,22 @@
 /* SPDX-License-Identifier: ISC */
 /* nat_member STATE_DIR: an embedded member of a partial mesh, for nat.py. It offers the service
- * web, and keeps printing the owners of the instances that it would pick. */
+ * web, and keeps printing the owners of the instances that it would pick. At each event
+ * of a service, it also prints the owners of the usable instances. */
 #include <kith/agent.h>
 #include <stdio.h>
 
 enum { PICKS_MAX = 16, GAP_MS = 500 };
+
+static void print_usable(const struct kith_node *node)
+{
+	struct kith_service s;
+
+	printf("usable");
+	for (uint64_t cursor = 0; kith_node_services(node, &cursor, &s);)
+		if (kith_service_is_usable(&s))
+			printf(" %s", s.node);
+	printf("\n");
+}
 
 int main(int argc, char **argv)
 {
@@ -27,6 +39,8 @@ int main(int argc, char **argv)
 
 		if (event != NULL && event->kind == KITH_AGENT_MEMBER)
 			printf("agent member.%s node=%s as an event\n", event->text, event->name);
+		if (event != NULL && event->kind == KITH_AGENT_SERVICE)
+			print_usable(kith_agent_node(agent));
 		printf("picks");
 		for (int i = 0; i < count; i++)
 			printf(" %s", picked[i].node);
