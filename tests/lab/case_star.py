@@ -197,6 +197,18 @@ def restart(lab):
                [entry for entry in service_history(branch) if entry not in before])
 
 
+def overlapping_restarts(lab):
+    branch, neighbour = lab.hosts[1:3]
+    for host in neighbour, branch:
+        host.stop()
+    branch.start()
+    branch.kith("wait", "ready")
+    shown = text(branch, "services", "web")
+    check("a host that starts while another restarts names both", hosts_in(shown) == OFFICE_SEES, shown)
+    neighbour.start()
+    until(lambda: is_settled(lab))
+
+
 def connections(lab):
     check_none("no host has dialled another site, not even to test an address family",
                [line for host in lab.hosts[1:]
@@ -280,8 +292,8 @@ def cure_in_a_full_mesh(lab):
 if __name__ == "__main__":
     if not shutil.which("nft") or not shutil.which("curl"):
         skip_all("nft or curl is missing (Debian: nftables, curl)")
-    run(scene([star, descriptions, answers, health, restart, connections, lost_path, blocked_udp, lost_hub],
-              cluster=False, conf=CONF),
+    run(scene([star, descriptions, answers, health, restart, overlapping_restarts, connections, lost_path,
+               blocked_udp, lost_hub], cluster=False, conf=CONF),
         scene([unadvertised_hub], hosts=3, families="4", cluster=False, conf=CONF),
         scene([hub_whose_name_has_a_private_address], hosts=2, families="4", cluster=False, conf=CONF),
         scene([cure_in_a_full_mesh], hosts=3, families="4", conf="[service.web]\nport = 80\n"))

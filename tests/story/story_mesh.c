@@ -115,7 +115,8 @@ static void the_first_answer_waits_for_a_short_restart(void **state)
 	(void)state;
 	assert_int_equal(cluster_announce_restart(c, CLOUD, 30), 0);
 	cluster_wait_status(c, DESK, CLOUD, KITH_STATUS_RESTARTING, S);
-	restart(c, DESK);
+	cluster_crash(c, DESK); /* without a snapshot, which would have the path */
+	start(c, DESK);
 	assert_false(cluster_try_wait(c, 2 * S, is_desk_ready, NULL));
 	restart(c, CLOUD);
 	cluster_wait(c, 2 * S, is_desk_ready, NULL, "the host is ready");

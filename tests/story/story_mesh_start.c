@@ -161,6 +161,104 @@ static void a_restart_keeps_which_members_were_reached(void **state)
 	cluster_free(&c);
 }
 
+/* --- overlapping restarts -------------------------------------------------------------------- */
+
+static void announce_and_stop(struct cluster *c, uint32_t i)
+{
+	assert_int_equal(kith_node_restart(cluster_node(c, i), cluster_clock(c, i), 60), 0);
+	process_tick(&c->nodes[i]);
+	cluster_run(c, AT_ONCE);
+	cluster_keep(c, i);
+	cluster_crash(c, i);
+}
+
+static bool lacks_path(struct cluster *c, void *arg)
+{
+	return !mesh_has_reach(c, arg);
+}
+
+static void restart_beside(struct cluster *c, uint32_t host, uint32_t server, bool is_server_first)
+{
+	announce_and_stop(c, is_server_first ? server : host);
+	announce_and_stop(c, is_server_first ? host : server);
+	mesh_start(c, host);
+	cluster_wait_status(c, host, server, KITH_STATUS_RESTARTING, S);
+}
+
+static void a_restart_keeps_the_path_to_a_restarting_member(void **state)
+{
+	struct mesh_path path = {SHOP, TILL, KITH_REACH_DIRECT};
+
+	(void)state;
+	for (int is_server_first = 0; is_server_first <= 1; is_server_first++) {
+		struct cluster *c = mesh_running(2, 2, 0);
+
+		restart_beside(c, SHOP, TILL, is_server_first);
+		assert_true(cluster_try_wait(c, S, mesh_has_reach, &path));
+		assert_false(cluster_try_wait(c, 20 * S, lacks_path, &path));
+		mesh_start(c, TILL);
+		assert_false(cluster_try_wait(c, 20 * S, lacks_path, &path));
+		cluster_free(&c);
+	}
+}
+
+/* The laptop was in the shop when the first snapshot was written. */
+static void a_restart_opens_no_path_that_was_closed(void **state)
+{
+	struct cluster *c = mesh_new(2, 0, 2);
+	struct mesh_path path = {SHOP, TILL, KITH_REACH_DIRECT};
+
+	(void)state;
+	mesh_place(c, TILL, SHOP);
+	mesh_settle(c);
+	assert_true(mesh_has_reach(c, &path));
+	cluster_keep(c, SHOP);
+	mesh_place(c, TILL, TILL);
+	cluster_wait(c, 60 * S, lacks_path, &path, "the path closes");
+	restart_beside(c, SHOP, TILL, false);
+	assert_false(cluster_try_wait(c, 20 * S, mesh_has_reach, &path));
+	assert_true(has_reached(c, SHOP, TILL));
+	cluster_free(&c);
+}
+
+static void a_restart_keeps_the_leading_address_of_a_restarting_member(void **state)
+{
+	struct cluster *c = mesh_running(2, 2, 0);
+	const struct kith_addr addrs[] = {{.family = 4, .port = 5484, .ip = {192, 0, 2, 1}},
+					  cluster_addr(c, TILL)};
+
+	(void)state;
+	cluster_keep(c, SHOP);
+	assert_int_equal(
+		kith_node_advertise(cluster_node(c, TILL), cluster_clock(c, TILL), addrs, 2), 0);
+	process_tick(&c->nodes[TILL]);
+	cluster_run(c, AT_ONCE);
+	cluster_keep(c, SHOP);
+	cluster_run(c, 20 * S);
+	restart_beside(c, SHOP, TILL, false);
+	mesh_wait_reach(c, SHOP, TILL, KITH_REACH_DIRECT, S);
+	assert_int_equal(kith_node_unanswered(cluster_node(c, SHOP), &c->nodes[TILL].mid), 1);
+	cluster_free(&c);
+}
+
+static void a_restarting_member_has_no_path_at_a_new_address(void **state)
+{
+	struct cluster *c = mesh_running(2, 2, 0);
+	struct mesh_path path = {SHOP, TILL, KITH_REACH_DIRECT};
+	const struct kith_addr addrs[] = {{.family = 4, .port = 5484, .ip = {192, 0, 2, 1}},
+					  cluster_addr(c, TILL)};
+
+	(void)state;
+	announce_and_stop(c, SHOP);
+	assert_int_equal(
+		kith_node_advertise(cluster_node(c, TILL), cluster_clock(c, TILL), addrs, 2), 0);
+	process_tick(&c->nodes[TILL]);
+	announce_and_stop(c, TILL);
+	mesh_start(c, SHOP);
+	assert_false(cluster_try_wait(c, 20 * S, mesh_has_reach, &path));
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -171,6 +269,10 @@ int main(void)
 		cmocka_unit_test(a_hub_that_has_lost_its_seed_address_keeps_its_role),
 		cmocka_unit_test(a_branch_that_lacked_its_seeds_was_no_hub),
 		cmocka_unit_test(a_restart_keeps_which_members_were_reached),
+		cmocka_unit_test(a_restart_keeps_the_path_to_a_restarting_member),
+		cmocka_unit_test(a_restart_opens_no_path_that_was_closed),
+		cmocka_unit_test(a_restart_keeps_the_leading_address_of_a_restarting_member),
+		cmocka_unit_test(a_restarting_member_has_no_path_at_a_new_address),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

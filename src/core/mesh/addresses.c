@@ -5,6 +5,7 @@
  */
 #include "core/mesh/state.h"
 
+#include "base/addr.h"
 #include "core/members/flap.h"
 
 static bool has(uint8_t set, int index)
@@ -47,6 +48,7 @@ static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8
 	if (changed == 0)
 		return;
 	kith_mesh_link(n, p)->unanswered = set;
+	kith_peer_at(n, p->slot)->is_kept = false;
 	kith_peer_changed(n, p);
 	while (!has(changed, index))
 		index++;
@@ -126,4 +128,6 @@ void kith_mesh_renumber(struct kith_node *n, const struct kith_peer *p,
 	l->answered = renumbered(p, next, l->answered);
 	l->greeted = renumbered(p, next, l->greeted);
 	l->unanswered = renumbered(p, next, l->unanswered);
+	if (!kith_addr_eq(&p->record->body.addrs[0], &next->addrs[0]))
+		l->restored = KITH_KEPT_PATH_NONE;
 }

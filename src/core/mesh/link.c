@@ -16,6 +16,8 @@ static enum kith_link_state next_state(enum kith_link_state state, enum kith_lin
 		{KITH_LINK_LAPSED, KITH_ON_DATAGRAM, KITH_LINK_INBOUND},
 		{KITH_LINK_GREETING, KITH_ON_DATAGRAM, KITH_LINK_HEARD},
 		{KITH_LINK_GREETING, KITH_ON_NO_ANSWER, KITH_LINK_RELAYED},
+		{KITH_LINK_GREETING, KITH_ON_RESTARTING, KITH_LINK_DIRECT},
+		{KITH_LINK_HEARD, KITH_ON_RESTARTING, KITH_LINK_DIRECT},
 		{KITH_LINK_HEARD, KITH_ON_ANSWER, KITH_LINK_DIRECT},
 		{KITH_LINK_HEARD, KITH_ON_NO_ANSWER, KITH_LINK_INBOUND},
 		{KITH_LINK_HEARD, KITH_ON_PATH_LOST, KITH_LINK_GREETING},
@@ -41,14 +43,16 @@ void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_l
 {
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
 	const enum kith_link_state to = next_state(l->state, event);
+	const enum kith_kept_path was = kith_mesh_kept_path(n, p);
 
 	if (to == l->state)
 		return;
 	l->state = (uint8_t)to;
-	if (to == KITH_LINK_DIRECT && !l->was_direct) {
-		l->was_direct = true;
+	l->was_direct |= to == KITH_LINK_DIRECT;
+	if (!kith_mesh_is_pending(n, p))
+		l->restored = KITH_KEPT_PATH_NONE;
+	if (kith_mesh_kept_path(n, p) != was)
 		kith_peer_at(n, p->slot)->is_kept = false;
-	}
 	if (to < KITH_LINK_HEARD)
 		l->source.family = 0;
 	if (p->record != NULL)
@@ -74,12 +78,6 @@ bool kith_mesh_is_reachable(const struct kith_node *n, const struct kith_peer *p
 bool kith_mesh_has_reached(const struct kith_node *n, const struct kith_peer *p)
 {
 	return kith_mesh_is_reachable(n, p) || kith_mesh_link(n, p)->was_direct;
-}
-
-void kith_mesh_restore_reached(struct kith_node *n, const struct kith_peer *p)
-{
-	if (n->mesh->is_partial)
-		kith_mesh_link(n, p)->was_direct = true;
 }
 
 bool kith_mesh_is_pending(const struct kith_node *n, const struct kith_peer *p)
@@ -110,6 +108,44 @@ void kith_mesh_part(struct kith_node *n, struct kith_peer *p)
 	kith_mesh_apply(n, p, KITH_ON_PATH_LOST);
 	kith_silence_direct(p);
 	kith_silence_end(n, p);
+}
+
+/* --- the snapshot ---------------------------------------------------------------------------- */
+
+enum { FIRST_ADDRESS = 1 << 0 }; /* in a set of addresses */
+
+enum kith_kept_path kith_mesh_kept_path(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_mesh_link *l = n->mesh->is_partial ? kith_mesh_link(n, p) : NULL;
+
+	if (l == NULL || !l->was_direct)
+		return KITH_KEPT_PATH_NONE;
+	if (l->restored != KITH_KEPT_PATH_NONE)
+		return l->restored;
+	if (!kith_mesh_is_reachable(n, p) || l->unanswered > FIRST_ADDRESS)
+		return KITH_KEPT_PATH_FORMER;
+	return l->unanswered == 0 ? KITH_KEPT_PATH_FIRST : KITH_KEPT_PATH_LATER;
+}
+
+void kith_mesh_restore_path(struct kith_node *n, const struct kith_peer *p,
+			    enum kith_kept_path path)
+{
+	if (!n->mesh->is_partial)
+		return;
+	kith_mesh_link(n, p)->was_direct = path != KITH_KEPT_PATH_NONE;
+	kith_mesh_link(n, p)->restored = (uint8_t)path;
+}
+
+/* A running node keeps its path to a restarting member, so one that has restarted too does the same.
+ * The greetings at the member's return test that path. */
+void kith_mesh_resume_path(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+	if (l->restored < KITH_KEPT_PATH_FIRST)
+		return;
+	l->unanswered = l->restored == KITH_KEPT_PATH_LATER ? FIRST_ADDRESS : 0;
+	kith_mesh_apply(n, p, KITH_ON_RESTARTING);
 }
 
 /* --- source addresses ------------------------------------------------------------------------ */

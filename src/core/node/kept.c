@@ -88,6 +88,15 @@ static int restore_mark(struct kith_node *n, const struct head *h, struct kith_r
 	return 0;
 }
 
+static enum kith_kept_path path_of(const struct head *h)
+{
+	if ((h->flags & FLAG_REACHED) == 0)
+		return KITH_KEPT_PATH_NONE;
+	if ((h->flags & FLAG_PATH_LOST) != 0)
+		return KITH_KEPT_PATH_FORMER;
+	return (h->flags & FLAG_LATER_ADDRESS) != 0 ? KITH_KEPT_PATH_LATER : KITH_KEPT_PATH_FIRST;
+}
+
 static int enter(struct kith_node *n, const struct head *h, struct kith_bytes certificate,
 		 const struct kith_certificate *cert, struct kith_bytes record,
 		 const struct kith_record_head *head)
@@ -117,8 +126,7 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 		if (!p->ledger->is_kept_silent && n->now - p->since < p->record->body.back_s * KITH_SECOND)
 			kith_silence_end(n, p);
 	}
-	if ((h->flags & FLAG_REACHED) != 0)
-		kith_mesh_restore_reached(n, p);
+	kith_mesh_restore_path(n, p, path_of(h));
 	p->is_kept = true;
 	return 0;
 }

@@ -59,6 +59,10 @@ static int finish(struct kith_node *n, struct kith_wr *w, struct kith_bytes *ent
 
 static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_bytes *entry)
 {
+	static const uint8_t path_flags[] = {
+		[KITH_KEPT_PATH_FORMER] = FLAG_REACHED | FLAG_PATH_LOST,
+		[KITH_KEPT_PATH_FIRST] = FLAG_REACHED,
+		[KITH_KEPT_PATH_LATER] = FLAG_REACHED | FLAG_LATER_ADDRESS};
 	const struct kith_bytes certificate = p->certificate->fact.raw;
 	const struct kith_bytes record = p->record->fact.raw;
 	const bool is_unreported = kith_evidence_is_unreported(p);
@@ -66,8 +70,7 @@ static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_by
 	struct kith_wr w;
 
 	p->is_kept = true;
-	if (kith_mesh_is_partial(n) && kith_mesh_has_reached(n, p))
-		flags |= FLAG_REACHED;
+	flags |= path_flags[kith_mesh_kept_path(n, p)];
 	if (p->status == KITH_STATUS_RESTARTING) {
 		p->ledger->is_kept_silent = kith_peer_is_silent(p);
 		flags |= p->ledger->is_kept_silent ? FLAG_SILENT : 0;
