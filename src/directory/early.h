@@ -8,6 +8,8 @@
  * A host of a partial mesh is also not ready while it greets the members, which takes over a second
  * if any is unreachable. That is too long for libnss_kith. So after a short grace, an answer names
  * the instances whose hosts have replied by then.
+ *
+ * A host that finds no ready member may wait without end, but it knows its own name and instances.
  */
 #ifndef KITH_DIRECTORY_EARLY_H
 #define KITH_DIRECTORY_EARLY_H
@@ -22,6 +24,10 @@ enum kith_expedited kith_early_prepare(struct kith_directory *d, enum kith_name_
 void kith_early_on_unready(struct kith_directory *d, kith_us now);
 /* Returns whether the view is complete, and only the greetings keep the host from being ready. */
 bool kith_early_is_greeting(const struct kith_directory *d);
+/* Returns whether the host has waited in vain for a ready member; see kith_node_may_name_own(). */
+bool kith_early_is_alone(const struct kith_directory *d);
+/* Returns whether it has, and the name is the host's own or that of one of its usable instances. */
+bool kith_early_is_own(struct kith_directory *d, enum kith_name_kind kind, struct kith_bytes name);
 /* Returns whether a lookup without an answer should wait for greetings, instead of failing. */
 bool kith_early_holds(const struct kith_directory *d, kith_us now);
 /* Returns whether even an answer with instances should wait. An empty name means any service. */

@@ -14,6 +14,7 @@ import socket
 import subprocess
 from pathlib import Path
 
+from clients import dig
 from harness import check_none
 from lab import BOUND_S, KITH, KITHD, PORT, check, run, scene, skip_all, until, wait_for
 
@@ -280,6 +281,30 @@ def hub_whose_name_has_a_private_address(lab):
     wait_for(lambda: not problems(hub) and not problems(branch), BOUND_S, "and neither reports a problem")
 
 
+def lone_host(lab):
+    """Its seed never starts."""
+    host = lab.hosts[1]
+
+    def ask(name, kind="A"):
+        reply = dig(host, 5486, name + ".kith.internal", kind)
+        return " ".join(re.search(r"status: (\w+).*ANSWER: (\d+)", reply, re.S).groups())
+
+    lab.admit(lab.hosts, zones=dict.fromkeys(lab.hosts, "office"))
+    host.start()
+    until(lambda: "seeds" in host.kith("status"))
+    check("a host that has just started alone names nothing", ask("web.service") == "SERVFAIL 0")
+    wait_for(lambda: ask("web.service") == "NOERROR 1", BOUND_S, "later it names its own instance")
+    found = [ask("web.service.office"), ask("h2.node"), *(ask("web.service", t) for t in ("SRV", "AAAA"))]
+    check("also by zone, as a member and in SRV, but not in AAAA",
+          found == ["NOERROR 1"] * 3 + ["NOERROR 0"], found)
+    check("and over HTTP", hosts_in(output(begin_get(host, "/v1/health/service/web?passing"))) == {"h2"})
+    found = [ask(name) for name in ("far.service", "h1.node", "blue.web.service", "web.service.other")]
+    check("but it denies nothing", found == ["SERVFAIL 0"] * 4, found)
+    shown = output(begin_get(host, "/kith/v1/pick/web?key=k"))
+    check("and takes no key for itself", "not_ready" in shown, shown)
+    check("nor is it ready", not host.kith("status")["sync"]["ready"])
+
+
 def cure_in_a_full_mesh(lab):
     _, first, second = lab.hosts
     lab.net.split(first, second)
@@ -296,4 +321,5 @@ if __name__ == "__main__":
                blocked_udp, lost_hub], cluster=False, conf=CONF),
         scene([unadvertised_hub], hosts=3, families="4", cluster=False, conf=CONF),
         scene([hub_whose_name_has_a_private_address], hosts=2, families="4", cluster=False, conf=CONF),
+        scene([lone_host], hosts=2, families="4", cluster=False, conf="[service.web]\nport = 80\n"),
         scene([cure_in_a_full_mesh], hosts=3, families="4", conf="[service.web]\nport = 80\n"))

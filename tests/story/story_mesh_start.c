@@ -45,7 +45,7 @@ static void a_branch_with_a_snapshot_starts_without_its_line(void **state)
 		struct cluster *c = after_a_blackout(has_snapshot);
 
 		mesh_start(c, SHOP);
-		assert_false(becomes_ready(c, SHOP, 11 * S));
+		assert_false(becomes_ready(c, SHOP, 44 * S));
 		assert_int_equal(becomes_ready(c, SHOP, 4 * S), has_snapshot);
 		cluster_free(&c);
 	}
@@ -58,20 +58,28 @@ static void a_host_without_an_address_does_not_start_alone(void **state)
 	(void)state;
 	mesh_start(c, SHOP);
 	advertise(c, SHOP, (struct kith_addr){.family = 4, .port = 5484, .ip = {127, 0, 0, 1}});
-	assert_false(becomes_ready(c, SHOP, 30 * S));
+	assert_false(becomes_ready(c, SHOP, 60 * S));
+	assert_false(kith_node_may_name_own(cluster_node(c, SHOP)));
 	advertise(c, SHOP, cluster_addr(c, SHOP));
-	assert_false(becomes_ready(c, SHOP, 11 * S));
+	assert_false(becomes_ready(c, SHOP, 44 * S));
 	assert_true(becomes_ready(c, SHOP, 4 * S));
 	cluster_free(&c);
 }
 
+/* A cold start waits for no seed that has failed meanwhile, so the shop has one that is no member. */
 static void a_branch_that_started_alone_makes_no_hub_ready(void **state)
 {
 	struct cluster *c = after_a_blackout(true);
+	const struct kith_addr seeds[] = {cluster_addr(c, HUB),
+					  cluster_addr(c, OTHER_HUB),
+					  {.family = 4, .port = 5484, .ip = {192, 0, 2, 1}}};
 
 	(void)state;
-	mesh_start(c, SHOP);
-	assert_true(becomes_ready(c, SHOP, 15 * S));
+	cluster_restart(c, SHOP);
+	assert_int_equal(
+		kith_node_set_seeds(cluster_node(c, SHOP), cluster_clock(c, SHOP), seeds, 3), 0);
+	process_tick(&c->nodes[SHOP]);
+	assert_true(becomes_ready(c, SHOP, 48 * S));
 	mesh_start(c, HUB);
 	assert_false(becomes_ready(c, HUB, 20 * S));
 	assert_int_equal(mesh_reach(c, SHOP, HUB), KITH_REACH_DIRECT);

@@ -103,6 +103,41 @@ static void a_new_host_needs_a_member(void **state)
 	cluster_free(&c);
 }
 
+static bool names_own(struct cluster *c, void *host)
+{
+	return kith_node_may_name_own(cluster_node(c, *(uint32_t *)host));
+}
+
+/* The first seed never starts, so the sync of the other two leaves both waiting. */
+static void a_host_that_waits_in_vain_names_its_own_instances_until_it_is_ready(void **state)
+{
+	struct cluster *c = new_cluster(3, 3, 0);
+	uint32_t host = 1;
+
+	(void)state;
+	start(c, host);
+	assert_in_range(cluster_wait(c, 13 * S, names_own, &host, "its own"), 11 * S, 13 * S);
+	stays_unready(c, host, 600 * S, "has not synchronised");
+	start(c, 2);
+	stays_unready(c, host, 20 * S, "joining too");
+	assert_true(names_own(c, &host));
+	becomes_ready(c, host, 0, 60 * S);
+	assert_false(names_own(c, &host));
+	cluster_free(&c);
+}
+
+static void an_expelled_host_names_nothing(void **state)
+{
+	struct cluster *c = new_cluster(2, 1, KITH_READY_FIRST);
+	uint32_t host = 1;
+
+	(void)state;
+	c->nodes[host].ready_inputs = KITH_READY_EXPELLED;
+	start(c, host);
+	assert_false(cluster_try_wait(c, 60 * S, names_own, &host));
+	cluster_free(&c);
+}
+
 static void the_first_host_waits_briefly_for_a_seed_or_its_name(void **state)
 {
 	(void)state;
@@ -491,6 +526,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_host_needs_a_member),
+		cmocka_unit_test(
+			a_host_that_waits_in_vain_names_its_own_instances_until_it_is_ready),
+		cmocka_unit_test(an_expelled_host_names_nothing),
 		cmocka_unit_test(the_first_host_waits_briefly_for_a_seed_or_its_name),
 		cmocka_unit_test(a_later_host_whose_seed_is_itself_waits_for_members),
 		cmocka_unit_test(a_snapshot_counts_for_an_hour),

@@ -5,6 +5,7 @@
  *
  * - A node is ready once a sync or a recent snapshot has informed it (core/local/partner.h).
  * - In a cold start nothing can inform it, so it concludes from its seeds that no member is ready.
+ * - A node that waits in vain may name its own instances, but denies nothing.
  * - A branch of a partial mesh that has an old snapshot and reaches nobody becomes ready alone,
  *   but only for its own clients.
  * - A ready node stays so: after a cut, its last view is the best answer.
@@ -25,6 +26,8 @@
 #define KITH_READY_SEEDS_US (30 * KITH_SECOND)
 /* A lone host that may have peers waits until they must have dialled their seeds. */
 #define KITH_READY_ALONE_US (12 * KITH_SECOND)
+/* A branch waits this long for its line, as the boot does: a router may start later than its hosts. */
+#define KITH_READY_LINE_US (45 * KITH_SECOND)
 /* A refusal shows for this long that other hosts run. The node reports one a minute. */
 #define KITH_READY_REFUSAL_US (90 * KITH_SECOND)
 /* A member that claims to be ready, but finishes no sync, delays a cold start at most this long. */
@@ -43,6 +46,7 @@ struct kith_readiness {
 	uint32_t members_left;	      /* at the last verdict */
 	kith_us began_at, synced_at;  /* of the wait; its first sync; or KITH_NEVER */
 	kith_us addressed_at; /* since when it has an address; KITH_NEVER with only loopback */
+	bool names_own;	      /* see kith_node_may_name_own() */
 	bool is_alone;	      /* it is a branch, and has started alone despite `cause` */
 	bool has_greeted;     /* since it became ready (core/detector/greet.h) */
 	struct kith_timer timer;

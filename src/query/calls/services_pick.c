@@ -2,6 +2,7 @@
 /* The row kith.pick: which instances of a service a key belongs to (base/rendezvous.h). */
 #include "query/calls/services.h"
 #include "base/rendezvous.h"
+#include "directory/early.h"
 #include "directory/external.h"
 #include "directory/grade.h"
 #include "query/request/wait.h"
@@ -54,7 +55,9 @@ static void pick(struct kith_request *r, struct kith_bytes key, const struct wan
 			kith_rendezvous_add(best, &count, most,
 					    kith_rendezvous_cost(key, &owner, s->id, s->weight), i);
 	}
-	if (count > 0 || !kith_wait_withholds_empty(r))
+	/* A lone host knows only its own instances, which would get every key. */
+	if ((count > 0 && !kith_early_is_alone(r->s->host.directory)) ||
+	    !kith_wait_withholds_empty(r))
 		answer(r, &selection, best, count);
 }
 
