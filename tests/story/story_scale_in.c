@@ -46,6 +46,18 @@ static void vanished_hosts_of_a_ticket_isolate_nobody(void **state)
 	cluster_free(&c);
 }
 
+static void a_sole_lasting_member_is_isolated_only_when_alone(void **state)
+{
+	struct cluster *c = joined(PEER, 14905);
+
+	(void)state;
+	power_off(c, SPARE, COUNT);
+	assert_false(was_isolated(c, SEED) || was_isolated(c, PEER));
+	power_off(c, PEER, SPARE);
+	assert_true(was_isolated(c, SEED));
+	cluster_free(&c);
+}
+
 static void they_count_once_a_lasting_member_fails(void **state)
 {
 	struct cluster *c = joined(FIRST_GONE, 14902);
@@ -88,6 +100,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(vanished_hosts_of_a_ticket_isolate_nobody),
+		cmocka_unit_test(a_sole_lasting_member_is_isolated_only_when_alone),
 		cmocka_unit_test(they_count_once_a_lasting_member_fails),
 		cmocka_unit_test(a_host_that_declares_its_absence_a_failure_is_lasting),
 		cmocka_unit_test(a_cluster_without_lasting_members_still_sees_a_cut),

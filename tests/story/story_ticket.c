@@ -9,6 +9,7 @@
 
 #include "sim/world/authorities.h"
 #include "sim/world/insider_act.h"
+#include "sim/world/process.h"
 
 #include <string.h>
 
@@ -147,6 +148,11 @@ static void a_crashing_container_isolates_nobody_and_hides_no_cut(void **state)
 		cluster_wait_status(c, SEED, i, KITH_STATUS_FAILED, 30 * S);
 		assert_false(is_isolated(c, SEED) || is_isolated(c, PEER));
 	}
+	/* Transient hosts count only beside a lasting one. */
+	assert_int_equal(kith_node_set_absence(cluster_node(c, CUT_A), cluster_clock(c, CUT_A),
+					       KITH_ABSENCE_MODE_FAILURE), 0);
+	process_tick(&c->nodes[CUT_A]);
+	cluster_run(c, 5 * S);
 	cluster_crash(c, CUT_A);
 	cluster_crash(c, CUT_B);
 	cluster_run(c, 30 * S);

@@ -4,9 +4,6 @@
 #include "base/digest.h"
 #include "base/list.h"
 
-/* One of two lasting hosts is not the local node, so it has answered over the network. */
-enum { LASTING_UP_MIN = 2 };
-
 /* The newest members of one name, each indexed by is_of_ticket; NULL: there is none. */
 struct namesakes {
 	const struct kith_life *failed[2], *successor[2];
@@ -85,15 +82,15 @@ static uint32_t ticket_shortfall(struct kith_heap *h, struct kith_life *lives, u
 uint32_t kith_census_missing(const struct kith_alloc *alloc, struct kith_life *lives,
 			     uint32_t count, bool clock_differs)
 {
-	uint32_t admitted_names = 0, ticket_names = 0, shortfall = UINT32_MAX, lasting_up = 0;
-	bool lacks_lasting = false;
+	uint32_t admitted_names = 0, ticket_names = 0, shortfall = UINT32_MAX;
+	bool has_lasting = false, lacks_lasting = false;
 	struct kith_heap h;
 
 	kith_heap_init(&h, alloc);
 	if (!kith_heap_reserve(&h, count))
 		return UINT32_MAX;
 	for (struct kith_life *l = lives; l < lives + count; l++) {
-		lasting_up += l->state == KITH_LIFE_UP && !l->is_transient;
+		has_lasting |= l->state == KITH_LIFE_UP && !l->is_transient;
 		if (l->state != KITH_LIFE_UNCONFIRMED)
 			kith_heap_set(&h, &l->order, (int64_t)(kith_digest_text(0, l->name) >> 2));
 	}
@@ -108,7 +105,7 @@ uint32_t kith_census_missing(const struct kith_alloc *alloc, struct kith_life *l
 			lacks_lasting |= !all.failed[true]->is_transient;
 		}
 	}
-	if (!lacks_lasting && lasting_up >= LASTING_UP_MIN)
+	if (has_lasting && !lacks_lasting)
 		shortfall = 0;
 	else if (!clock_differs)
 		shortfall = ticket_shortfall(&h, lives, count);

@@ -6,8 +6,8 @@
  * not at all if a newer member has taken it. The hosts of tickets may also change their names, so
  * they count only as far as more of them once ran together than now.
  *
- * An autoscaler may end any number of transient hosts at once. They do not count at all while no
- * lasting host is missing, and enough of those are up to show that the network works.
+ * An autoscaler may end any number of transient hosts at once. They do not count at all while a
+ * lasting host is up, and none is missing.
  */
 #ifndef KITH_CORE_CENSUS_H
 #define KITH_CORE_CENSUS_H
