@@ -36,7 +36,7 @@ static void start_lookup(void *ctx, const char *host, uint16_t port, uint64_t ti
 		end_lookup(a, ticket, NULL, 0, "an agent reads no SRV records; use a host name");
 		return;
 	}
-	error = kith_lookup_start(a->lookup_fds[1], kith_lookup_host, query, ticket);
+	error = kith_lookup_start(a->lookup_fds[1], kith_lookup_seed, query, ticket);
 	if (error != 0)
 		end_lookup(a, ticket, NULL, 0, strerror(error));
 }
