@@ -195,10 +195,13 @@ static void compare_counters(const struct kith_directory *d)
 					 range.rank);
 			walked.instances += !o->route.is_duplicate;
 			walked.usable += kith_offer_is_usable(o);
+			walked.warning += kith_offer_is_usable(o) &&
+					  o->service.health == KITH_SERVICE_WARNING;
 			states[kith_offer_state(o)] += !o->route.is_duplicate;
 		}
 		assert_int_equal(kith_range_counts(&range).instances, walked.instances);
 		assert_int_equal(kith_range_counts(&range).usable, walked.usable);
+		assert_int_equal(kith_range_counts(&range).warning, walked.warning);
 	}
 	assert_int_equal(names, d->name_count);
 	assert_memory_equal(states, d->states, sizeof(states));
