@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: ISC
 """node.absence in a full mesh: its sources, and what the other members make of it."""
 
+import json
 import os
 import signal
+import urllib.parse
 import urllib.request
 from pathlib import Path
 
@@ -114,6 +116,17 @@ def shutdowns():
     check("a full mesh has no reach label", "reach" not in get(first, "/kith/v1/prometheus/members?port=1"))
     check("the plain list keeps the state failed", "asleep" not in first.kith("-p", "members").stdout)
     check("and the plain status its rows", "members.asleep" not in first.kith("-p", "status").stdout)
+    for word, names in ("asleep", "sleep stopped"), ("offline", "failure"), ("departed", "auto"):
+        rows = [row.split()[:2] for row in first.kith("members", "state=" + word).stdout.splitlines()[1:]]
+        check(f"the state {word} is shown, and is a filter",
+              rows == [[word, n] for n in names.split()], rows)
+    for words, count in (("state=failed", 4), ("state!=failed", 1), ("state=a*", 1),
+                         ("state contains ff", 0),
+                         ("state matches ^[do]", 0), ("state=alive state=asleep", 3), ("state!=asleep", 3),
+                         ("state=asleep,departed", 3), ("state=failed not state=asleep", 2),
+                         ("state=overdue,replaced,unknown", 0)):
+        total = json.loads(get(first, "/kith/v1/members?filter=" + urllib.parse.quote(words)))["total"]
+        check(f"{words} selects {count}", total == count, total)
     check("the page says asleep without its script", get(first, "/").count("<td>asleep") == 2)
 
 

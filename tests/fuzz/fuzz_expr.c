@@ -4,6 +4,7 @@
  * bounds and says the same twice; what is refused is explained.
  */
 #include "query/state/filter.h"
+#include "query/state/state.h"
 
 #include "base/check.h"
 #include "support/fake_node.h"
@@ -36,6 +37,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	struct kith_member *m = fake_node_add(node, "web-1", KITH_STATUS_ALIVE, 0);
 	struct kith_offer offer = {.member = m};
 	struct kith_filter_offer object = {node, &offer};
+	const struct kith_app app = {.host.node = node};
+	const struct kith_filter_member member = {&app, m};
 
 	if (nul != NULL)
 		name = (struct kith_bytes){nul + 1, len - text.len - 1};
@@ -43,10 +46,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	offer.service = *fake_node_offer(node, m, "web", 80);
 	offer.service.name = offer.service.note = name;
 	offer.service.meta = m->tags;
-	judge(&kith_filter_members, text, m);
+	judge(&kith_filter_members, text, &member);
 	judge(&kith_filter_services, text, &object);
 	alone.word = NULL; /* as Consul's are read */
-	judge(&alone, text, m);
+	judge(&alone, text, &member);
 	fake_node_free(node);
 	return 0;
 }

@@ -80,11 +80,16 @@ const char *kith_color(const struct kith_cli *c, enum kith_color color)
 
 enum kith_color kith_status_color(const char *status)
 {
+	static const char *const harmless[] = {"left", "asleep", "offline", "replaced", "departed"};
+
 	if (strcmp(status, "alive") == 0 || strcmp(status, "ok") == 0)
 		return KITH_COLOR_GOOD;
-	if (strcmp(status, "failed") == 0)
+	if (strcmp(status, "failed") == 0 || strcmp(status, "overdue") == 0)
 		return KITH_COLOR_BAD;
-	return strcmp(status, "left") == 0 || strcmp(status, "asleep") == 0 ? KITH_COLOR_DIM : KITH_COLOR_WARN;
+	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
+		if (strcmp(status, harmless[i]) == 0)
+			return KITH_COLOR_DIM;
+	return KITH_COLOR_WARN;
 }
 
 void kith_table_init(struct kith_table *t, const char *const *heads)

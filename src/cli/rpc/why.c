@@ -145,6 +145,7 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	const char *name = kith_reply_text(r, member, "name", "?");
 	const char *id = kith_reply_text(r, member, "id", "?");
 	const char *hint = kith_reply_text(r, r->root, "hint", "");
+	const char *unseen = kith_reply_bool(member, "restored", false) ? "before the restart" : "never";
 	char age[KITH_AGE_TEXT_MAX], when[40], clean[LINE_MAX_LEN];
 
 	fprintf(c->out, "%s%s is %s%s%s", indent, *name != '\0' ? name : id,
@@ -161,7 +162,7 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 		print_entry(c, r, entry, indent);
 	kith_ask_age(member, "seen_age_ms", age);
 	if (!is_revoked && !kith_reply_bool(member, "self", false))
-		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : "never",
+		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : unseen,
 			strcmp(age, "-") != 0 ? " ago" : "");
 	print_rights(c, r, member, indent);
 	fprintf(c->out, "%s  verdict       %s\n", indent,

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "query/request/reply.h"
+#include "query/state/absence.h"
 #include "query/state/diagnosis.h"
 #include "query/state/members.h"
 
@@ -283,6 +284,17 @@ static void write_causes(struct kith_writer *w, const struct kith_survey *v, boo
 	}
 }
 
+static void write_shown_failure(struct kith_request *r, const struct kith_mid *mid)
+{
+	struct kith_member m;
+	const char *word = kith_node_member(r->s->host.node, mid, &m) == 0
+				   ? kith_shown_failure(r->s, &m)
+				   : NULL;
+
+	if (word != NULL)
+		kith_write_key_text(&r->w, "shown_state", word);
+}
+
 /* Writes the rows that equal the first, and returns the row after them. */
 static const struct kith_fleet_row *write_group(struct kith_request *r, const struct kith_survey *v,
 						const struct kith_fleet_row *first)
@@ -310,6 +322,7 @@ static const struct kith_fleet_row *write_group(struct kith_request *r, const st
 		kith_write_key_text(w, "name", row->name);
 		kith_write_key_id(w, "id", &row->mid);
 		kith_write_key_unix(w, "certificate_not_after", row->not_after);
+		write_shown_failure(r, &row->mid);
 		kith_write_end(w);
 		not_after = row->not_after < not_after ? row->not_after : not_after;
 	}

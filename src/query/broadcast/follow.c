@@ -302,7 +302,7 @@ static bool selects_self(const struct kith_broadcaster *s, struct kith_bytes fil
 		return true;
 	kith_node_self(s->app->host.node, &self);
 	return kith_expr_parse(&expr, &kith_filter_members, filter, why) == 0 &&
-	       kith_expr_matches(&expr, &self);
+	       kith_filter_selects(&expr, s->app, &self);
 }
 
 static uint32_t event_matches(struct kith_broadcaster *s, const struct kith_follow *f,

@@ -59,10 +59,17 @@ static void native_end(struct kith_running_query *q)
 
 static const struct kith_query_report report_native = {native_begin, native_result, native_end, 0};
 
-static bool is_target(const void *expr, const struct kith_member *m)
+struct targets {
+	const struct kith_app *app;
+	const struct kith_expr *filter;
+};
+
+static bool is_target(const void *ctx, const struct kith_member *m)
 {
+	const struct targets *targets = ctx;
+
 	return m->status != KITH_STATUS_FAILED && m->status != KITH_STATUS_LEFT &&
-	       kith_expr_matches(expr, m);
+	       kith_filter_selects(targets->filter, targets->app, m);
 }
 
 void kith_native_query(struct kith_request *r)
@@ -73,6 +80,7 @@ void kith_native_query(struct kith_request *r)
 	struct kith_member_list list = {.alloc = &r->s->host.alloc};
 	char why[KITH_EXPR_WHY_MAX];
 	struct kith_expr filter;
+	const struct targets targets = {r->s, &filter};
 	int64_t timeout_ms = 0;
 
 	(void)kith_value_text(kith_value_get(r->args, "filter"), &text);
@@ -82,7 +90,7 @@ void kith_native_query(struct kith_request *r)
 		return;
 	if (kith_expr_parse(&filter, &kith_filter_members, text, why) != 0)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see man kith-filter");
-	else if (kith_member_list_init(&list, r->s, NULL, is_target, &filter) != 0)
+	else if (kith_member_list_init(&list, r->s, NULL, is_target, &targets) != 0)
 		kith_reply_no_memory(r);
 	else if (list.count == 0)
 		kith_reply_refuse(r, KITH_CALL_NOT_FOUND,

@@ -17,7 +17,7 @@ static uint32_t count_receivers(struct kith_request *r, struct kith_bytes filter
 		return 0;
 	}
 	while (kith_node_members(r->s->host.node, &cursor, &m))
-		count += m.status != KITH_STATUS_LEFT && kith_expr_matches(&expr, &m);
+		count += m.status != KITH_STATUS_LEFT && kith_filter_selects(&expr, r->s, &m);
 	if (count == 0)
 		kith_reply_refuse(r, KITH_CALL_NOT_FOUND,
 				  "no member matches the filter; nothing was sent",

@@ -64,6 +64,8 @@ static void write_change(struct kith_writer *w, const struct kith_changed *c)
 		write_member_change(w, c);
 	else
 		write_service_change(w, c);
+	if (c->shown_state != NULL)
+		kith_write_key_text(w, "shown_state", c->shown_state);
 	kith_write_end(w);
 }
 

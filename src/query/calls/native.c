@@ -33,15 +33,18 @@ void kith_native_ready(struct kith_request *r)
 /* --- kith.members ---------------------------------------------------------------------------- */
 
 struct wanted {
+	const struct kith_app *app;
 	struct kith_expr filter;
 	struct kith_sieve sieve;
 	bool has_left_too;
 };
 
-static bool passes_filter(void *filter, const struct kith_member *m, const struct kith_offer *o)
+static bool passes_filter(void *ctx, const struct kith_member *m, const struct kith_offer *o)
 {
+	const struct wanted *wanted = ctx;
+
 	(void)o;
-	return kith_expr_matches(filter, m);
+	return kith_filter_selects(&wanted->filter, wanted->app, m);
 }
 
 static bool is_wanted(const void *ctx, const struct kith_member *m)
@@ -49,7 +52,7 @@ static bool is_wanted(const void *ctx, const struct kith_member *m)
 	const struct wanted *wanted = ctx;
 
 	return (wanted->has_left_too || m->status != KITH_STATUS_LEFT) &&
-	       kith_expr_matches(&wanted->filter, m);
+	       kith_filter_selects(&wanted->filter, wanted->app, m);
 }
 
 static int read_filter(struct kith_request *r, struct wanted *wanted, char why[KITH_EXPR_WHY_MAX])
@@ -58,7 +61,8 @@ static int read_filter(struct kith_request *r, struct wanted *wanted, char why[K
 	const int rc = kith_filter_read(&wanted->filter, &kith_filter_members, texts, why);
 	char whole[KITH_EXPR_TEXT_MAX + 2];
 
-	wanted->sieve = (struct kith_sieve){r->s->host.directory, passes_filter, &wanted->filter, NULL};
+	wanted->app = r->s;
+	wanted->sieve = (struct kith_sieve){r->s->host.directory, passes_filter, wanted, NULL};
 	if (rc == 0)
 		kith_filter_sieve(&wanted->sieve, kith_bytes_of(""), &wanted->filter,
 				  kith_filter_join(texts, whole), r->s->t.now);

@@ -65,11 +65,16 @@ static int compare(struct kith_bytes a, struct kith_bytes b)
 
 /* --- tests ----------------------------------------------------------------------------------- */
 
+static const struct kith_expr_field *row_of(const struct kith_expr_node *n)
+{
+	return n->is_finer ? n->field->finer : n->field;
+}
+
 /* The next value that a test is about. */
 static bool next_value(const struct kith_expr *e, const struct kith_expr_node *n, const void *object,
 		       size_t *at, struct kith_expr_value *v)
 {
-	const struct kith_expr_field *f = n->field;
+	const struct kith_expr_field *f = row_of(n);
 	const bool is_map = f->kind == KITH_EXPR_MAP || f->member != NULL;
 	const bool is_one = !f->is_each && !f->has_several && f->kind != KITH_EXPR_LIST && !is_map;
 
@@ -182,7 +187,7 @@ bool kith_expr_asks(const struct kith_expr *e, const char *field)
 bool kith_expr_is_cacheable(const struct kith_expr *e)
 {
 	for (uint16_t i = 0; i < e->count; i++)
-		if (e->nodes[i].op > KITH_EXPR_NOT && !e->nodes[i].field->is_cacheable)
+		if (e->nodes[i].op > KITH_EXPR_NOT && !row_of(&e->nodes[i])->is_cacheable)
 			return false;
 	return true;
 }

@@ -65,6 +65,9 @@ struct kith_expr_field {
 	bool has_several;   /* several texts: a test needs one to match, its negation none */
 	bool has_objects;   /* a list or map whose items have no text to test */
 	bool is_cacheable;  /* the directory sees each change of the value, so a sieve may keep a match */
+	/* A test that spells out one of this row's `words` reads that row instead. Patterns never do, so a
+	 * field can gain words without a change to the result of any earlier filter. */
+	const struct kith_expr_field *finer;
 };
 
 struct kith_expr_fields {
@@ -83,6 +86,7 @@ struct kith_expr_node {
 	uint8_t op;           /* enum kith_expr_op */
 	bool is_not;          /* the contrary of the test */
 	bool is_alternative;  /* to others of the same field among the words beside it */
+	bool is_finer;        /* it reads field->finer */
 	uint16_t left, right; /* nodes */
 	const struct kith_expr_field *field;
 	uint16_t key_at, key_len; /* in the program's text, as the value */

@@ -79,14 +79,17 @@ static bool has_wildcard(struct kith_word w)
 	return memchr(w.p, '*', w.len) != NULL || memchr(w.p, '?', w.len) != NULL;
 }
 
-static void check_text(struct parser *p, const struct kith_expr_node *n, struct kith_word w)
+static void check_text(struct parser *p, struct kith_expr_node *n, struct kith_word w)
 {
-	const bool is_glob = n->op == KITH_EXPR_GLOB && has_wildcard(w);
+	const bool is_pattern = n->op == KITH_EXPR_CONTAINS || n->op == KITH_EXPR_MATCHES ||
+				(n->op == KITH_EXPR_GLOB && has_wildcard(w));
 
+	n->is_finer = !is_pattern && n->field->finer != NULL &&
+		      kith_word_is_among(w, n->field->finer->words);
 	if (n->op == KITH_EXPR_EQUAL && !w.is_quoted && has_wildcard(w))
 		kith_scan_fail(&p->s, w, "== and != compare literally: quote the value, or use FIELD=GLOB");
-	else if (n->field->words != NULL && n->op != KITH_EXPR_CONTAINS && n->op != KITH_EXPR_MATCHES &&
-		 !is_glob && !kith_word_is_among(w, n->field->words) && kith_scan_blame(&p->s, w)) {
+	else if (n->field->words != NULL && !is_pattern && !kith_word_is_among(w, n->field->words) &&
+		 kith_scan_blame(&p->s, w)) {
 		kith_text_str(&p->s.why, "unknown ");
 		kith_text_str(&p->s.why, n->field->name);
 		kith_text_str(&p->s.why, "; use one of: ");

@@ -6,6 +6,8 @@
 #include "query/state/diagnosis.h"
 #include "query/state/reach.h"
 
+#include <string.h>
+
 /* Peers see a host's drain only in its services, so a host without services is never drained. */
 static bool is_drained(const struct kith_directory *d, const struct kith_mid *mid)
 {
@@ -85,4 +87,24 @@ const char *kith_absence_word(enum kith_absence absence)
 		"", "failed", "overdue", "offline", "replaced", "departed", "offline"};
 
 	return words[absence];
+}
+
+const char *kith_shown_state(const struct kith_app *s, const struct kith_member *m)
+{
+	const enum kith_absence absence = kith_absence_of(s, m);
+	const char *reach = kith_reach_word(s->host.node, m);
+
+	if (m->quarantined)
+		return "quarantined";
+	if (absence != KITH_ABSENCE_NONE)
+		return absence == KITH_ABSENCE_ASLEEP ? "asleep" : kith_absence_word(absence);
+	return reach != NULL && strcmp(reach, "none") == 0 ? "unknown"
+							   : kith_status_name(m->status);
+}
+
+const char *kith_shown_failure(const struct kith_app *s, const struct kith_member *m)
+{
+	const char *word = m->status == KITH_STATUS_FAILED ? kith_shown_state(s, m) : NULL;
+
+	return word != NULL && strcmp(word, kith_status_name(m->status)) != 0 ? word : NULL;
 }

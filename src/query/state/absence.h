@@ -36,6 +36,12 @@ bool kith_absence_ends(const struct kith_app *s, const struct kith_offer *o);
  * lacks a path from here, or this host is a branch and the instance is at another site. */
 bool kith_absence_is_elsewhere(const struct kith_app *s, const struct kith_offer *o);
 const char *kith_absence_word(enum kith_absence absence);
+/* Returns the word of the STATE column, on the status page and in `kith members`; a static text. */
+const char *kith_shown_state(const struct kith_app *s, const struct kith_member *m);
+/* Returns that word if the member has failed, but is not shown as failed; otherwise NULL. */
+const char *kith_shown_failure(const struct kith_app *s, const struct kith_member *m);
+/* The words that only kith_shown_state() returns. */
+#define KITH_SHOWN_STATES "overdue offline asleep replaced departed unknown"
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);
 /* Returns whether the event only shows this host catching up on a member that was already dead. The

@@ -14,8 +14,15 @@
 #include "query/codec/expr.h"
 #include "query/codec/tree.h"
 
-/* Objects are struct kith_member. */
+/* Objects are these. */
+struct kith_app;
+struct kith_filter_member {
+	const struct kith_app *app;
+	const struct kith_member *member;
+};
 extern const struct kith_expr_fields kith_filter_members;
+bool kith_filter_selects(const struct kith_expr *e, const struct kith_app *app,
+			 const struct kith_member *m);
 
 /* Objects are these. The node tells what is younger than the directory. */
 struct kith_filter_offer {

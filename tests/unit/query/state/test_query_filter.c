@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/filter.h"
+#include "query/state/state.h"
 #include "support/fake_node.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,6 +12,7 @@
 
 /* The members that the rows speak of, by their letter. */
 static struct kith_node *node;
+static struct kith_app app;
 static const char letters[] = "wxdef";
 
 static int set_up(void **state)
@@ -18,7 +20,7 @@ static int set_up(void **state)
 	struct kith_member *m;
 
 	(void)state;
-	node = fake_node_new(8);
+	node = app.host.node = fake_node_new(8);
 	m = fake_node_add(node, "web-1", KITH_STATUS_ALIVE, 0); /* w */
 	fake_node_tags(m, "\x82\xA2" "dc\xA2" "eu\xA4role\xA3web", 16);
 	m = fake_node_add(node, "web-2", KITH_STATUS_SUSPECT, 0); /* x */
@@ -61,7 +63,7 @@ static bool chooses(const char *words, const struct kith_member *m)
 	struct kith_expr e;
 
 	read_words(&e, &kith_filter_members, words);
-	return kith_expr_matches(&e, m);
+	return kith_filter_selects(&e, &app, m);
 }
 
 static void the_quarantined_are_nothing_else(void **state)
@@ -80,6 +82,24 @@ static void the_quarantined_are_nothing_else(void **state)
 	assert_false(chooses("state=failed", m));
 	m->quarantined = false;
 	m->status = KITH_STATUS_ALIVE;
+}
+
+static void a_member_behind_a_lost_hub_is_unknown_and_still_alive(void **state)
+{
+	const struct kith_member *m = &node->members[0];
+
+	(void)state;
+	node->unanswered = 1;
+	node->reach = KITH_REACH_RELAYED;
+	assert_false(chooses("state=unknown", m));
+	node->lacks_hub = true;
+	assert_true(chooses("state=unknown", m));
+	assert_true(chooses("state=alive", m));
+	assert_false(chooses("state=u*", m));
+	assert_false(chooses("state != unknown", m));
+	node->unanswered = 0;
+	node->reach = KITH_REACH_DIRECT;
+	node->lacks_hub = false;
 }
 
 static void words_choose_members(void **state)
@@ -119,7 +139,7 @@ static void words_choose_members(void **state)
 
 		read_words(&e, &kith_filter_members, rows[i].words);
 		while (kith_node_members(node, &cursor, &m))
-			if (kith_expr_matches(&e, &m))
+			if (kith_filter_selects(&e, &app, &m))
 				chosen[count++] = letters[cursor - 1];
 		chosen[count] = '\0';
 		if (strcmp(chosen, rows[i].chosen) != 0)
@@ -191,6 +211,8 @@ static void only_marked_fields_are_cached(void **state)
 			assert_false(kith_expr_is_cacheable(&e));
 		}
 	}
+	read_words(&e, &kith_filter_members, "state=failed,asleep");
+	assert_false(kith_expr_is_cacheable(&e));
 	read_words(&e, &added, "new=x");
 	assert_false(kith_expr_is_cacheable(&e));
 }
@@ -200,6 +222,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(words_choose_members),
 		cmocka_unit_test(the_quarantined_are_nothing_else),
+		cmocka_unit_test(a_member_behind_a_lost_hub_is_unknown_and_still_alive),
 		cmocka_unit_test(words_choose_services),
 		cmocka_unit_test(only_marked_fields_are_cached),
 	};
