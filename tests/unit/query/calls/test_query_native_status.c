@@ -520,7 +520,7 @@ static void failed_members_are_named_up_to_a_bound(void **state)
 	fake_node_add(w.node, "db", KITH_STATUS_FAILED, w.t.now);
 	fake_node_add(w.node, "db", KITH_STATUS_FAILED, w.t.now);
 	rpc_holds(ask("kith.status", "{}"), "{'code':'members_failed','member':null,'since':null,"
-		  "'message':'more members failed','hint':'kith members state=failed','note':false}]}");
+		  "'message':'more members failed: 2','hint':'kith members state=failed','note':false}]}");
 	rpc_holds(ask("kith.status", "{}"), "'message':'18 members failed'");
 }
 
