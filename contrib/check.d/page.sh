@@ -16,8 +16,8 @@ url() { sed -n 's|.* http\.listen addr=\(127\.0\.0\.1:[0-9]*\).*|http://\1/|p' "
 
 make -s -C "$top_builddir" tests/support/crowd >&2 || exit 99
 cluster web-1 web-2 web-3 big
-# big has a cluster of its own, with 10,000 instances of 1,000 services, and adds 502 instances.
-"$top_builddir/tests/support/crowd" "$tmp/test.authority" "$tmp/big" 50 10000 $((20000 + $$ % 10000)) \
+# big has a cluster of its own: 600 others with 10,000 instances of 1,000 services. It adds 502 instances.
+"$top_builddir/tests/support/crowd" "$tmp/test.authority" "$tmp/big" 600 10000 $((20000 + $$ % 10000)) \
 	passive >"$tmp/crowd.log" &
 echo $! >"$tmp/crowd.pid"
 until logged crowd ready || is_over crowd; do sleep 0.1; done

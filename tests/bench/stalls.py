@@ -25,7 +25,8 @@ NOISE_MS = 2  # a shorter turn counts as this long
 OUTAGE_S, RETURN_S, WATCH_S = 30, 15, 12
 PAGE = ["/kith/v1/" + call for call in (
     "status", "counts", "services?limit=500&filter=state=critical+meta.kith-fail-open=true",
-    "members?limit=500", "members?limit=250&filter=state=suspect,failed", "members/h")]
+    "members?limit=500", "members/h",
+    "members?limit=250&filter=state=suspect,failed,quarantined+not+state=asleep,offline,replaced,departed")]
 Cost = tuple[float, float]
 Rows = Iterator[tuple[str, int, Cost]]  # the event, its goal in ms or 0, and its cost
 

@@ -7,103 +7,15 @@ with its sockets in DIR.
 """
 
 import functools
-import itertools
-import json
 import os
-import shutil
 import signal
 import subprocess
 import sys
-import tempfile
-import time
 
+import page_scenes
 import page_sites
-
-BOUND_S = 60  # for a state to come; a loaded machine gets the time it needs
-
-count = itertools.count(1)
-failed = []
-
-
-def check(claim, holds, why=""):
-    print(f"{'ok' if holds else 'not ok'} {next(count)} - {claim}", flush=True)
-    if not holds:
-        failed.append(claim)
-        print(f"# {why}", flush=True)
-
-
-class Browser:
-    """Speaks Chromium's DevTools protocol over the pipes 3 and 4: JSON, each message ended by NUL."""
-
-    def __init__(self, program):
-        self.directory = tempfile.mkdtemp(prefix="kith-chromium.")
-        from_us, to_it = os.pipe()
-        from_it, to_us = os.pipe()
-        # pylint: disable=consider-using-with
-        self.process = subprocess.Popen(
-            ["sh", "-c", f'exec "$@" 3<&{from_us} 4>&{to_us}', "-", program, "--headless",
-             "--remote-debugging-pipe", "--disable-gpu", "--no-sandbox", "--disable-background-networking",
-             "--disable-component-update", "--disable-sync", "--disable-quic", "--no-first-run",
-             "--no-proxy-server",
-             "--host-resolver-rules=MAP news.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, "
-             "EXCLUDE 127.0.0.1",
-             f"--user-data-dir={self.directory}", "about:blank"],
-            pass_fds=(from_us, to_us), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL)
-        os.close(from_us)
-        os.close(to_us)
-        self.to, self.answers = to_it, os.fdopen(from_it, "rb")
-        self.ids, self.events, self.session = itertools.count(1), [], {}
-        pages = [t for t in self.call("Target.getTargets")["targetInfos"] if t["type"] == "page"]
-        attached = self.call("Target.attachToTarget", targetId=pages[0]["targetId"], flatten=True)
-        self.session = {"sessionId": attached["sessionId"]}
-        for domain in ("Page", "Runtime", "Log", "Network"):
-            self.call(domain + ".enable")
-
-    def _message(self):
-        text = bytearray()
-        while (byte := self.answers.read(1)) != b"\0":
-            if not byte:
-                raise EOFError("Chromium ended")
-            text += byte
-        return json.loads(text)
-
-    def call(self, method, **params):
-        number = next(self.ids)
-        os.write(self.to, json.dumps({"id": number, "method": method, "params": params,
-                                      **self.session}).encode() + b"\0")
-        while (answer := self._message()).get("id") != number:
-            self.events.append(answer)
-        if "error" in answer:
-            raise RuntimeError(answer["error"])
-        return answer["result"]
-
-    def look(self, script):
-        """The value of a JavaScript expression."""
-        return self.call("Runtime.evaluate", expression=script, returnByValue=True,
-                         awaitPromise=True)["result"].get("value")
-
-    def shows(self, claim, script):
-        """Claims that the expression comes to be true."""
-        end = time.monotonic() + BOUND_S
-        while not (holds := self.look(script)) and time.monotonic() < end:
-            time.sleep(0.1)
-        check(claim, holds, "" if holds else self.look("document.body.innerText"))
-
-    def complaints(self):
-        """Exceptions, and what was written to the console; but not that the wrong filter was refused."""
-        return [e["params"] for e in self.events
-                if e.get("method") in ("Log.entryAdded", "Runtime.exceptionThrown", "Runtime.consoleAPICalled")
-                and "status of 400" not in e["params"].get("entry", {}).get("text", "")]
-
-    def asked(self):
-        return {e["params"]["request"]["url"] for e in self.events
-                if e.get("method") == "Network.requestWillBeSent"}
-
-    def close(self):
-        self.call("Browser.close")
-        self.process.wait(BOUND_S)
-        shutil.rmtree(self.directory, ignore_errors=True)
+from harness import check
+from page_browser import Browser
 
 
 def visit_big(browser, url):
@@ -113,12 +25,14 @@ def visit_big(browser, url):
     browser.shows("the worst service is first", r"/^zoo\s+501 of 502/.test(by('services').innerText)")
     browser.shows("its one lost instance is found",
                   r"/^zoo: 1 of 502 instances out\s+big: critical/.test(by('lost').innerText)")
-    browser.shows("a cut list says so", "by('found').innerText.includes('1,000 of 1,001 services')")
+    browser.shows("a cut list says so", "by('found').innerText.includes('1,000 services (1 more')")
+    browser.shows("and so do the members and the map",
+                  "['count', 'caption'].every(id => by(id).innerText.includes('500 members (101 more'))")
     browser.look("document.querySelector('#services summary').click()")
     browser.shows("an opened service begins with its worst instance",
-                  r"/500 of 502 instances:\s+big \S+:999 critical/.test(by('services').innerText)")
+                  r"/500 instances \(2 more not shown\)\s+big \S+:999 critical/.test(by('services').innerText)")
     browser.look("by('search').focus()")
-    browser.call("Input.insertText", text="s999")
+    browser.call("Input.insertText", text="S999")
     browser.shows("the search finds any service", r"/^s999\s+10 of 10\s*$/.test(by('services').innerText)")
     browser.shows("a change shows its result",
                   r"/zoo on big \w+: (passing|critical)/.test(by('changes').innerText)")
@@ -150,6 +64,8 @@ def lose_instances(browser, directory):
     kith("web-2", "register", "cache", "--port", "82", "--check-ttl", "1h", "--fail-open")
     browser.shows("so does one that stays in the answers only because it fails open",
                   r"/^cache: .* fails open\s+web-2: critical/.test(by('lost').innerText)")
+    browser.shows("its closed row does not look healthy",
+                  "by('services').items.get('cache').querySelector('summary .bad') !== null")
     kith("web-1", "register", "cache", "--port", "82", "--fail-open")
     browser.shows("until one instance passes", "by('lost').innerText.includes('cache: 1 of 2 instances out')")
     kith("web-1", "deregister", "cache")
@@ -171,12 +87,12 @@ def scale_down(browser, directory):
     kith("web-1", "wait", "service db==0")
     os.kill(pid, signal.SIGTERM)
     browser.shows("an orderly shutdown is a loss only for a service without another instance",
-                  r"/^db: 1 of 1 instance out\s+web-2: the host announced its stop$/"
+                  r"/^db: 1 of 1 instance out\s+web-2: offline$/"
                   ".test(by('lost').innerText)")
 
 
 def tell(url, own_pid, other_pid, big_url, directory):
-    browser = Browser(shutil.which("chromium") or shutil.which("chromium-browser"))
+    browser = Browser()
     verdict = "document.getElementById('verdict').innerText"
     rows = "document.querySelectorAll('#members tr')"
 
@@ -199,7 +115,7 @@ def tell(url, own_pid, other_pid, big_url, directory):
     browser.look(typed.format("web-2"))
     browser.shows("a filter leaves those that match", f"{rows}.length === 1")
     browser.look(typed.format("state=nothing"))
-    browser.shows("a wrong one is told", "document.getElementById('count').innerText.includes('nothing')")
+    browser.shows("a wrong one is told", "document.getElementById('refused').innerText.includes('nothing')")
     browser.look(typed.format(""))
     browser.shows("without one all are back", f"{rows}.length === 3")
 
@@ -221,16 +137,16 @@ def tell(url, own_pid, other_pid, big_url, directory):
     os.kill(other_pid, signal.SIGKILL)
     browser.shows("who fails is told without a reload",
                   f"by('summary').innerText.includes('degraded') && {rows}[0].innerText.includes('failed')")
-    browser.shows("and so is its instance", "by('lost').innerText.includes('web-3: the host failed')")
+    browser.shows("and so is its instance", "by('lost').innerText.includes('web-3: failed')")
     scale_down(browser, directory)
     check("nothing was asked of others", all(u.startswith((url, "about:")) for u in browser.asked()),
           browser.asked())
     check("the console is empty", not browser.complaints(), browser.complaints())
 
     os.kill(own_pid, signal.SIGSTOP)
-    browser.shows("when kithd does not answer it says so", "!document.getElementById('stale').hidden")
+    browser.shows("when kithd does not answer it says so", "by('stale').offsetHeight > 0")
     os.kill(own_pid, signal.SIGCONT)
-    browser.shows("until it does", "document.getElementById('stale').hidden")
+    browser.shows("until it does", "by('stale').offsetHeight === 0")
     visit_big(browser, big_url)
     browser.call("Page.navigate", url="about:blank")
     page_sites.visit_all(browser, check)
@@ -238,5 +154,5 @@ def tell(url, own_pid, other_pid, big_url, directory):
 
 
 tell(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4], sys.argv[5])
-print(f"1..{next(count) - 1}")
-sys.exit(len(failed) > 0)
+del sys.argv[1:]  # they would select scenes
+page_scenes.run_all()

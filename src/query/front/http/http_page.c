@@ -6,6 +6,7 @@
 #include "query/front/http/page.inc" /* page_html, page_css, page_js: built from page/ */
 #include "query/state/absence.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define FILE_BYTES(name) ((struct kith_bytes){name, sizeof(name)})
@@ -35,14 +36,10 @@ static void cell(struct kith_buf *out, const char *text)
 /* In the columns of the table in page.html; page.js writes them anew. */
 static void row(struct kith_buf *out, const struct kith_app *app, const struct kith_member *m)
 {
-	const enum kith_absence absence = kith_absence_of(app, m);
-	const char *state = absence == KITH_ABSENCE_NONE     ? kith_status_name(m->status)
-			    : absence == KITH_ABSENCE_ASLEEP ? "asleep"
-							     : kith_absence_word(absence);
 	char addr[KITH_ADDR_TEXT_MAX];
 
 	kith_buf_add(out, "<tr>", 4);
-	cell(out, m->quarantined ? "quarantined" : state);
+	cell(out, kith_shown_state(app, m));
 	cell(out, m->name);
 	cell(out, m->zone);
 	cell(out, "");
@@ -56,17 +53,23 @@ static void html(struct kith_http_call *c)
 	static const char mark[] = "<!--members-->";
 	const struct kith_directory *d = c->host->directory;
 	const struct kith_bytes page = FILE_BYTES(page_html);
+	uint32_t count = 0;
 	size_t at = 0;
+	char more[64];
 
 	while (memcmp(page.p + at, mark, sizeof(mark) - 1) != 0)
 		KITH_ASSERT(++at + sizeof(mark) <= page.len);
 	answer(c, "text/html; charset=utf-8");
 	kith_buf_add(&c->body, page.p, at);
-	for (uint32_t i = 0, rows = 0; i < d->member_count && rows < KITH_HTTP_PAGE_ROWS; i++) {
-		if (kith_directory_by_name(d, i)->status == KITH_STATUS_LEFT)
-			continue;
-		row(&c->body, c->host->app, kith_directory_by_name(d, i));
-		rows++;
+	for (uint32_t i = 0; i < d->member_count; i++) {
+		const struct kith_member *m = kith_directory_by_name(d, i);
+
+		if (m->status != KITH_STATUS_LEFT && ++count <= KITH_HTTP_PAGE_ROWS)
+			row(&c->body, c->host->app, m);
+	}
+	if (count > KITH_HTTP_PAGE_ROWS) {
+		snprintf(more, sizeof(more), "<tr><td colspan=8>and %u more", count - KITH_HTTP_PAGE_ROWS);
+		kith_buf_add(&c->body, more, strlen(more));
 	}
 	kith_buf_add(&c->body, page.p + at, page.len - at);
 }

@@ -1,28 +1,26 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * One turn: kithd is asked for all that is shown, what differs is drawn, and a long poll waits for the next
- * change, five seconds at most. Elements stay as long as what they stand for, so that nothing flickers.
+ * Each turn of run() draws all PARTS, and a long poll then waits for the next change, five seconds at most.
+ * An element lasts as long as its subject, so that nothing flickers.
  */
 "use strict";
 
-const LIMIT = 500, CHANGES = 50, LOST = 5, CAUSES = 3, WAIT_MS = 5000, STALE_S = 12;
-const LOOKS = {
-	healthy: "ok", alive: "ok", passing: "ok", joining: "wait", starting: "wait", restarting: "wait",
-	alone: "wait", leaving: "wait", degraded: "warn", suspect: "warn", warning: "warn", isolated: "bad",
-	failed: "bad", quarantined: "bad", critical: "bad", ejected: "bad", silent: "bad",
-	left: "off", drained: "off", absent: "off", overdue: "bad", offline: "off", replaced: "off", departed: "off",
-	unreachable: "off", asleep: "off", unknown: "wait",
+const LIMIT = 500, CHANGES = 50, EVIDENCE = 8, LOST = 5, CAUSES = 3, WAIT_MS = 5000, STALE_S = 12;
+const STATES = { /* by their look, the worst first */
+	bad: "isolated failed overdue unconfirmed quarantined critical ejected silent",
+	warn: "degraded suspect warning",
+	wait: "joining starting restarting alone leaving unknown",
+	ok: "healthy alive passing",
+	off: "left drained offline asleep replaced departed unreachable absent",
 };
+const lookOf = state => Object.keys(STATES).find(look => STATES[look].split(" ").includes(state));
 const PATHS = {pending: "testing", nat: "behind NAT", relayed: "via relay", none: "no hub"};
 const REASONS = {
-	left: "the host left or shut down", failed: "the host failed",
 	unconfirmed: "the host is reported as failed", silent: "the host does not answer probes",
-	ejected: "ejected after failed requests", quarantined: "the host failed too often",
-	departed: "the host shut down", offline: "the host announced its stop", replaced: "the host was replaced",
-	unreachable: "no direct path from here", asleep: "the host is asleep",
+	ejected: "after failed requests", quarantined: "the host failed too often",
 };
 const by = id => document.getElementById(id);
-let chosen = null; /* name of the member that is looked at, and from; null: this host */
+let chosen = {}; /* the selected member; without an id, this host */
 
 /* --- elements -------------------------------------------------------------------------------- */
 
@@ -37,8 +35,10 @@ function make(tag, attributes = {}, ...children) {
 	return element;
 }
 
-const shape = state => make("svg", {class: "shape " + LOOKS[state], "aria-hidden": true},
-	make("use", {href: "#" + LOOKS[state]}));
+const shape = state => make("svg", {class: "shape " + lookOf(state), "aria-hidden": true},
+	make("use", {href: "#" + lookOf(state)}));
+
+const dated = (at, text) => make("li", {}, make("time", {}, clock(at)), " ", text);
 
 /* Text, or elements, only if they are others than before: `mark` says what they show. */
 function put(element, mark, ...children) {
@@ -48,9 +48,9 @@ function put(element, mark, ...children) {
 	element.replaceChildren(...children.length > 0 ? children : [mark]);
 }
 
-/* Makes the children of `parent` those of `items`, in their order. */
+/* Makes the children of `parent` those of `items`, in their order. One that moves keeps the focus. */
 function list(parent, items, key, create, fill = () => {}) {
-	const old = parent.items || new Map(), now = new Map();
+	const old = parent.items || new Map(), now = new Map(), focused = document.activeElement;
 	for (const item of items)
 		now.set(key(item), item);
 	if (!parent.items)
@@ -69,6 +69,8 @@ function list(parent, items, key, create, fill = () => {}) {
 		parent.items.set(k, element);
 		fill(element, item);
 	}
+	if (focused !== document.activeElement)
+		focused.focus({preventScroll: true});
 }
 
 function groups(items, key) {
@@ -91,15 +93,17 @@ const trip = us => us < 995 ? (us / 1000).toFixed(2) + " ms" : us < 9950 ? (us /
 const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
 const part = (n, all, one) => `${n.toLocaleString("en")} of ${count(all, one)}`;
-const some = (all, n) => all.length > n ? [...all.slice(0, n), `and ${all.length - n} more`] : all;
-const absence = m => m.absence === "offline" && m.absence_mode === "sleep" ? "asleep" : m.absence;
-const state = m => m.quarantined_ms ? "quarantined" : m.reach === "none" ? "unknown" : absence(m) || m.state;
-const path = m => [m.rtt_us !== null && trip(m.rtt_us), PATHS[m.reach]].filter(t => t).join(", ");
-/* A fault in a branch matters more than the lack of a path to it. */
-const cause = s => s.reason !== "unreachable" ? s.reason : s.maintenance ? "drained"
+const more = n => n > 0 ? `and ${n.toLocaleString("en")} more` : "";
+const some = (all, n) => all.length > n ? [...all.slice(0, n), more(all.length - n)] : all;
+const worstOf = (n, all, one) => n < all ? `The worst ${count(n, one)} (${(all - n).toLocaleString("en")} more not shown)`
+	: count(all, one);
+const joined = (texts, between) => texts.filter(t => t).join(between);
+const state = m => m.shown_state || m.state;
+const path = m => joined([m.rtt_us !== null && trip(m.rtt_us), PATHS[m.reach]], ", ");
+const seen = m => m.self ? "" : m.restored ? "before the restart" : ago(m.seen_age_ms);
+/* An instance shares the word for its host's absence. A fault in a branch matters more than a missing path. */
+const cause = s => s.reason !== "unreachable" ? s.shown_state || s.reason : s.maintenance ? "drained"
 	: s.health === "critical" ? s.health : s.reason;
-const stateOf = s => s.usable ? s.health
-	: ["failed", "left", "unconfirmed", "quarantined"].includes(s.reason) ? "absent" : cause(s);
 
 /* --- the map --------------------------------------------------------------------------------- */
 /*
@@ -207,7 +211,8 @@ const move = (element, x, y) => element.style.transform = `translate(${x.toFixed
 function drawZones(all) {
 	const zones = groups(all.filter(a => a.m.zone), a => a.m.zone), names = [...zones.keys()].sort();
 	list(by("zones"), names, z => z, () => make("g", {class: "area"}), (g, z) => {
-		g.style.fill = `hsl(${210 + names.indexOf(z) * 137.5} var(--zone) var(--zone-light))`;
+		/* Hues run from green to violet, because red and amber mean trouble. */
+		g.style.fill = `hsl(${150 + (60 + names.indexOf(z) * 71) % 115} var(--zone) var(--zone-light))`;
 		list(g, zones.get(z), a => a.m.id, () => make("circle"), (c, a) => move(c, a.x, a.y));
 	});
 	/* Its name takes the first free place on a spiral around the zone's middle. */
@@ -236,7 +241,7 @@ function drawRings(rings, all) {
 		});
 }
 
-function drawMap(members, origin) {
+function drawMap(members, total, origin) {
 	by("where").hidden = !origin.coordinate || !members.some(m => m.coordinate && m.id !== origin.id);
 	if (by("where").hidden)
 		return;
@@ -248,18 +253,19 @@ function drawMap(members, origin) {
 	list(by("dots"), all.reverse(), a => a.m.id, a => { /* the worst come first, and lie on top */
 		const g = make("g", {}, make("line"), make("circle", {class: "halo", r: 10}),
 			make("use", {x: -8, y: -8, width: 16, height: 16}), make("text", {y: 20}));
-		g.addEventListener("click", () => choose(a.m.name));
+		g.addEventListener("click", () => choose(a.m.id));
 		return g;
 	}, (g, {m, x, y}) => {
-		const look = LOOKS[state(m)];
-		g.setAttribute("class", `dot ${look}${m.name === (chosen || origin.name) ? " chosen" : ""}`);
+		const look = lookOf(state(m));
+		g.setAttribute("class", `dot ${look}${m.id === (chosen.id || origin.id) ? " chosen" : ""}`);
 		g.children[0].setAttribute("x2", -x);
 		g.children[0].setAttribute("y2", -y);
 		g.children[2].setAttribute("href", "#" + look);
 		put(g.children[3], m.name);
 		move(g, x, y);
 	});
-	put(by("caption"), `Distance shows the round-trip time from ${origin.name}. Select a member to centre it.`);
+	put(by("caption"), worstOf(members.length, total, "member") +
+		`. Distance shows the round-trip time from ${origin.name}. Select a member to centre it.`);
 }
 
 /* --- the rest of the page -------------------------------------------------------------------- */
@@ -269,138 +275,180 @@ const problem = p => make("li", {class: p.note ? "wait" : "warn"},
 
 const elsewhere = c => c.elsewhere || 0;
 const excused = c => c.retired + elsewhere(c);
-const share = c => excused(c) === c.instances ? "absent"
-	: c.usable + excused(c) === c.instances ? "passing" : c.usable + elsewhere(c) ? "warning" : "critical";
+const hasLost = c => c.failsOpen || c.usable + excused(c) < c.instances;
+const share = c => excused(c) === c.instances ? "absent" : c.failsOpen || c.usable + elsewhere(c) === 0 ? "critical"
+	: hasLost(c) || c.warning ? "warning" : "passing";
 
-/* Returns the worst first. A service that fails open counts critical instances as usable, but has lost all. */
-async function askLost(counts) {
-	const {services} = counts.length === 0 ? {services: []}
-		: await ask("services", {limit: LIMIT, filter: "state=critical meta.kith-fail-open=true"});
+/* A service that fails open counts critical instances as usable, but has lost all. */
+async function askCounts(words) {
+	const {counts, total} = await ask("counts", words);
+	const {services} = await ask("services", {limit: LIMIT, filter: "state=critical meta.kith-fail-open=true"});
 	const open = new Set(services.filter(s => s.usable).map(s => s.name));
-	return counts.map(c => open.has(c.name) ? {...c, usable: 0, failsOpen: true} : c)
-		.filter(c => c.usable + excused(c) < c.instances)
-		.sort((a, b) => a.usable / a.instances - b.usable / b.instances);
+	return {total, counts: counts.map(c => ({...c, failsOpen: open.has(c.name)}))};
+}
+
+/* Returns what several parts need. */
+async function askView() {
+	const status = await ask("status");
+	const services = status.sync.ready ? await askCounts() : {counts: [], total: 0};
+	const left = c => c.failsOpen ? 0 : c.usable / c.instances;
+	return {status, services, lost: services.counts.filter(hasLost).sort((a, b) => left(a) - left(b))};
 }
 
 /* Lists the worst services, each with its hosts by cause. */
-async function drawLost(lost) {
-	const {members} = lost.length === 0 ? {members: []} : await ask("members", {limit: LIMIT, filter: "state=failed"});
-	const absences = new Map(members.map(m => [m.id, REASONS[absence(m)]]));
+async function drawLost({lost}) {
 	const worst = await Promise.all(lost.slice(0, LOST).map(async c => {
 		const {services} = await ask("services", {name: c.name, filter: "state!=passing state!=warning"});
-		const causes = groups(services.filter(s => (!s.usable || c.failsOpen) && cause(s) !== "unreachable"),
-			s => absences.get(s.node_id) || REASONS[cause(s)] || cause(s) + (s.note && ` (${s.note})`));
+		const causes = groups(services.filter(s => !s.usable || c.failsOpen), s => {
+			const word = cause(s), detail = REASONS[word] || ["critical", "drained"].includes(word) && s.note;
+			return detail ? `${word} (${detail})` : word;
+		});
+		causes.delete("unreachable");
 		return {c, lines: [c.failsOpen ? `${c.name}: no instance passes, so it fails open`
 			: `${c.name}: ${part(c.instances - c.usable - elsewhere(c), c.instances, "instance")} out`,
 			...some([...causes].map(([why, its]) =>
 				`${some([...new Set(its.map(s => s.node))], CAUSES).join(", ")}: ${why}`), CAUSES)]};
 	}));
 	list(by("lost"), worst, w => w.c.name, () => make("ul"), (ul, {c, lines}) => {
-		ul.className = LOOKS[share(c)];
+		ul.className = lookOf(share(c));
 		list(ul, lines, line => line, line => make("li", {}, line));
 	});
+	put(by("more-lost"), more(lost.length - LOST));
 }
 
 /* An isolated host cannot tell what the services have lost, so its own state stays first. */
-function drawStatus(s, lost, counts) {
+function drawStatus({status: s, lost, services}) {
 	const {alive, asleep} = s.members, {instances, unusable} = s.services || {};
 	const host = `${s.self.name} in ${s.cluster.name} is `, leads = lost.length > 0 && s.state !== "isolated";
 	const [subject, verdict, word] = !leads ? [host, s.state, s.state]
 		: [lost.length > 1 ? lost.length + " services have " : lost[0].name + " has ", "lost instances", share(lost[0])];
-	document.title = `${verdict} · ${s.cluster.name}`;
-	put(by("verdict"), subject + word, shape(word), subject, make("b", {class: LOOKS[word]}, verdict));
-	put(by("summary"), [leads && host + s.state, s.message, count(alive, "member") + " alive",
-		asleep && `${asleep.toLocaleString("en")} asleep`,
-		instances ? `${part(instances - unusable, instances, "instance")} usable${counts.some(elsewhere) ? " here" : ""}`
-			: ""].filter(t => t).join(" · "));
+	title = {verdict, cluster: s.cluster.name};
+	put(by("verdict"), subject + word, shape(word), subject, make("b", {class: lookOf(word)}, verdict));
+	put(by("summary"), joined([leads && host + s.state, s.message, count(alive, "member") + " alive",
+		asleep && `${asleep.toLocaleString("en")} asleep`, instances && part(instances - unusable, instances, "instance") +
+			(services.counts.some(elsewhere) ? " usable here" : " usable")], " · "));
 	list(by("problems"), s.problems, p => p.code + p.member + p.message, problem);
 	put(by("seen"), `View from ${s.self.name}, kithd ${s.self.version}`);
 }
 
-function drawFacts(title, word, text, facts, why = []) {
-	put(by("name"), title + word, shape(word), title);
+const evidence = w => w.kind === "status" ? `${w.from} → ${w.to}`
+	: w.kind === "verdict" ? `declared failed by ${w.by.name}`
+	: w.kind === "restored" ? "this host restarted" : w.kind === "answer" ? "answered"
+	: `${w.refusal ? "refused" : "did not answer"} ${w.by ? w.by.name : "this host"}`;
+
+function drawFacts(name, word, text, facts, why = []) {
+	put(by("name"), name + word, shape(word), name);
 	put(by("verdict-of"), text);
 	list(by("facts"), Object.entries(facts).filter(f => f[1]).flatMap(([k, v]) => [["dt", k], ["dd", v, k]]),
 		([tag, a, k]) => tag + (k || a), ([tag]) => make(tag), (e, [, text]) => put(e, text));
-	list(by("evidence"), why.slice(-8), w => w.at + w.kind + (w.by ? w.by.name : ""), w => make("li", {},
-		make("time", {}, clock(w.at)), " ", w.kind === "status" ? `${w.from} → ${w.to}`
-			: w.kind === "suspicion" ? `${w.refusal ? "refused" : "did not answer"} ${w.by.name}`
-			: w.kind === "verdict" ? `declared failed by ${w.by.name}`
-			: w.kind === "round" ? (w.refusal ? "refused" : "did not answer") + " this host" : w.kind));
+	list(by("evidence"), why.slice(-EVIDENCE).reverse(), w => w.at + evidence(w), w => dated(w.at, evidence(w)));
+	put(by("more-evidence"), more(why.length - EVIDENCE));
 }
 
-async function drawMember(s) {
-	by("back").hidden = chosen === null;
-	if (chosen === null) {
-		const me = s.self, days = Math.floor(me.certificate_left_s / 86400);
+/* Returns the selected member, unless that is this host. A forgotten or revoked member ends the selection. */
+async function drawCard({self: me, sync}, choice) {
+	const {member: m, message, hint, why} = choice.id ? await ask("why/" + choice.id).catch(refusal) : {};
+	by("back").hidden = !m?.addrs || m.self;
+	if (by("back").hidden) {
+		const days = Math.floor(me.certificate_left_s / 86400);
+		choice.id = null;
 		drawFacts(me.name, me.state, "this host", {Zone: me.zone, Address: me.addrs.join(" "),
 			Uptime: span(1000 * me.uptime_s), "Self-health": me.self_health ? me.self_health + " of 8, 0 is best" : "good",
-			"Last answer": ago(s.sync.answered_age_ms), Certificate: days < 0 ? "expired" : count(days, "day") + " left"});
-		return;
+			"Last answer": ago(sync.answered_age_ms), Certificate: days < 0 ? "expired" : count(days, "day") + " left"});
+		return null;
 	}
-	const {member: m, message, hint, why} = await ask("why/" + encodeURIComponent(chosen));
-	drawFacts(m.name, state(m), message + (hint ? "\n" + hint : ""), {Zone: m.zone, Address: m.addrs.join(" "),
-		"Round trip": path(m), "Last seen": m.self ? "" : ago(m.seen_age_ms),
-		[state(m)]: m.reach !== "none" && "for " + span(m.state_age_ms),
+	drawFacts(m.name, state(m), joined([message, hint], "\n"), {
+		State: state(m) + (m.reach === "none" || m.quarantined_ms ? "" : " for " + span(m.state_age_ms)),
+		Zone: m.zone, Address: m.addrs.join(" "), "Round trip": path(m), "Last seen": seen(m),
 		Certificate: "until " + m.certificate_not_after.slice(0, 10)}, why);
+	return m;
 }
 
-const sleepers = new Set();
-function drawMembers({members, total}) {
-	members.forEach(m => m.absence_mode === "sleep" ? sleepers.add(m.name) : sleepers.delete(m.name));
-	put(by("count"), total > members.length ? `${members.length} of ${count(total, "member")}: filter to see others`
-		: count(total, "member"));
+function drawTable(members, total) {
+	put(by("count"), worstOf(members.length, total, "member"));
 	list(by("members"), members, m => m.id, m => {
 		const name = make("button", {}, m.name);
-		name.addEventListener("click", () => choose(m.name));
+		name.addEventListener("click", () => choose(m.id));
 		return make("tr", {}, make("td"), make("td", {}, name), ...[1, 2, 3, 4, 5, 6].map(() => make("td")));
 	}, (row, m) => {
 		const [word, , ...cells] = row.children;
 		put(word, state(m), shape(state(m)), state(m));
-		row.className = m.name === chosen ? "chosen" : "";
-		[m.zone, m.self ? "this host" : path(m), m.self ? "" : ago(m.seen_age_ms),
-			m.addrs[0] || "", Object.entries(m.tags).map(t => t.join("=")).join(" "), m.version]
-			.forEach((text, i) => put(cells[i], text));
+		row.className = m.id === chosen.id ? "chosen" : "";
+		[m.zone, m.self ? "this host" : path(m), seen(m), m.addrs[0] || "",
+			Object.entries(m.tags).map(t => t.join("=")).join(" "), m.version].forEach((text, i) => put(cells[i], text));
 	});
+}
+
+/* Names of members are in lower case. A search without wildcards means any part of a name. */
+const glob = text => (/[*?]/.test(text) ? text : `*${text}*`).toLowerCase();
+
+/* Turns each name of a filter into a glob, unless it is an operand. kithd takes one word on each line. */
+function withGlobs(text) {
+	const OPERATOR = /^([=!<>]=|[<>]|in|is|contains|matches)$/, KEYWORD = /^(and|or|not|empty)$/;
+	const words = text.match(/(?:"[^"]*"|'[^']*'|[^\s()])+|[()]/g) || [];
+	return words.map((word, i) => {
+		const near = [words[i - 1], word, words[words[i + 1] === "not" ? i + 2 : i + 1]];
+		const isName = /^[\w.*?-]+$/.test(word) && !KEYWORD.test(word) && !near.some(w => OPERATOR.test(w));
+		return isName ? glob(word) : word;
+	}).join("\n");
+}
+
+/* Draws the table, the card and the map. A refused filter selects all members. */
+async function drawMembers({status}) {
+	const bad = "state=suspect,failed,quarantined not state=asleep,offline,replaced,departed", choice = chosen;
+	const found = await askWorstFirst("members", {}, bad, withGlobs(by("filter").value)).catch(refusal);
+	const {rows, total} = found.rows ? found : await askWorstFirst("members", {}, bad);
+	const rank = m => Object.keys(STATES).indexOf(lookOf(state(m)));
+	put(by("refused"), found.rows ? "" : found.message.replace(/^filter, character \d+/, "Filter ignored"));
+	drawTable(rows.sort((a, b) => rank(a) - rank(b)), total);
+	const member = await drawCard(status, choice);
+	drawMap(rows, total, member?.coordinate ? member : (await ask("members/" + status.self.id)).member);
+	if (choice.isNew) {
+		by("who").focus({preventScroll: true});
+		by("who").scrollIntoView({block: "nearest"});
+	}
+	choice.isNew = false;
 }
 
 async function drawInstances(ul, name) {
-	const {rows, total} = await askWorstFirst("services", [["all", true], ["name", name]], "state!=passing");
+	const {rows, total} = await askWorstFirst("services", {all: true, name}, "state!=passing");
 	list(ul, rows, s => s.node_id + s.id, () => make("li"), (li, s) => {
-		const where = `${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${stateOf(s)} ${s.note}`;
-		put(li, where, shape(stateOf(s)), where);
+		const word = s.usable ? s.health : cause(s);
+		const where = `${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${word} ${s.note}`;
+		put(li, where, shape(word), where);
 	});
-	put(ul.previousSibling, total > rows.length ? `The worst ${part(rows.length, total, "instance")}:` : "");
+	put(ul.previousSibling, total > rows.length ? worstOf(rows.length, total, "instance") : "");
 }
 
 /* kithd counts the instances, and lists only those of an opened service. */
-async function drawServices(all) {
-	by("what").hidden = !all.total;
+async function drawServices({services}) {
+	by("what").hidden = !services.total;
 	const text = by("search").value.trim();
-	const {counts, total} = text && all.total ? await ask("counts", {name: `*${text}*`}) : all;
-	put(by("found"), total > counts.length ? `The worst ${part(counts.length, total, "service")}: search to see others`
-		: count(total, "service"));
+	const {counts, total} = text && services.total ? await askCounts({name: glob(text), lower_case: true}) : services;
+	put(by("found"), worstOf(counts.length, total, "service"));
 	list(by("services"), counts, c => c.name, c => make("details", {},
 		make("summary", {}, make("b", {}, c.name), make("span")), make("p"), make("ul")), (details, c) => {
-		const text = `${c.usable} of ${c.instances}${c.elsewhere ? `, ${c.elsewhere} elsewhere` : ""} `;
-		put(details.querySelector("span"), text, text, shape(share(c)));
+		const text = joined([`${c.usable} of ${c.instances}`, c.failsOpen && "fails open",
+			c.warning && c.warning + " warning", c.elsewhere && c.elsewhere + " elsewhere"], ", ");
+		put(details.querySelector("span"), text + share(c), text, " ", shape(share(c)));
 	});
 	for (const [name, details] of by("services").items)
 		if (details.open)
 			await drawInstances(details.lastChild, name);
 }
 
-const outcome = c => c.change === "removed" ? "" : ": " + [...new Set([c.maintenance ? "drained" : c.health,
-	c.reason, c.breaker && "breaker " + c.breaker])].filter(t => t).join(", ");
+const outcome = c => c.change === "removed" ? "" : ": " + joined([...new Set([c.maintenance ? "drained" : c.health,
+	c.reason && (c.shown_state || c.reason), c.breaker && "breaker " + c.breaker])], ", ");
 
-let news = [];
-function drawChanges({changes}) {
+let news = [], newsCount = 0;
+function drawChanges(changes) {
+	newsCount += changes.length;
 	news = [...changes.reverse(), ...news].slice(0, CHANGES);
 	by("news").hidden = news.length === 0;
-	list(by("changes"), news, c => c.index, c => make("li", {}, make("time", {}, clock(c.at)), " ",
-		c.cause === "failed" && sleepers.has(c.node) ? c.node + " asleep"
-			: c.kind === "member" ? `${c.node} ${c.cause}${c.by ? ", reported by " + c.by.name : ""}`
-			: `${c.service} on ${c.node} ${c.change}${outcome(c)}`));
+	list(by("changes"), news, c => c.index, c => dated(c.at, c.kind === "member"
+		? `${c.node} ${c.shown_state || c.cause}${c.by ? ", reported by " + c.by.name : ""}`
+		: `${c.service} on ${c.node} ${c.change}${outcome(c)}`));
+	put(by("more-news"), more(newsCount - CHANGES));
 }
 
 /* --- lines ----------------------------------------------------------------------------------- */
@@ -419,7 +467,7 @@ async function drawLines() {
 	const now = performance.now();
 	if (samples.length > 0 && now - samples.at(-1).at < EVERY_MS)
 		return;
-	const text = await (await fetch("metrics", {cache: "no-store"})).text();
+	const text = await (await get("metrics")).text();
 	const sum = name => name === RATE ? now / 1000 : [...text.matchAll(RegExp(`^kith_${name}(?:{.*})? (.*)$`, "gm"))]
 		.reduce((all, found) => all + Number(found[1]), 0);
 	const sums = Object.values(LINES).map(([what, each]) => [sum(what), sum(each)]);
@@ -434,62 +482,63 @@ async function drawLines() {
 			make("polyline")), make("dd")), (div, [title, i]) => {
 		const values = samples.slice(1).map((s, n) => (s.sums[i][0] - samples[n].sums[i][0]) /
 			(s.sums[i][1] - samples[n].sums[i][1] || 1)), most = Math.max(...values, 1e-9);
-		div.querySelector("polyline").setAttribute("points", values.map((v, x) => `${x} ${19 - 18 * v / most}`).join());
+		div.querySelector("polyline").setAttribute("points",
+			values.map((v, n) => `${180 * n / (values.length - 1 || 1)} ${19 - 18 * v / most}`).join());
 		put(div.lastChild, LINES[title][2](values.at(-1) || 0));
 	});
 }
 
 /* --- turns ----------------------------------------------------------------------------------- */
 
-let heard = performance.now(), hurry = new AbortController();
+let heard = performance.now(), hurry = new AbortController(), title = {verdict: "kith"};
 
-async function ask(call, words = {}, signal = AbortSignal.timeout(2 * WAIT_MS)) {
-	const reply = await fetch(`kith/v1/${call}?${new URLSearchParams(words)}`, {signal, cache: "no-store"});
-	const answer = await reply.json();
+const get = (path, signal = AbortSignal.timeout(2 * WAIT_MS)) => fetch(path, {signal, cache: "no-store"});
+
+async function ask(call, words, signal) {
+	const answer = await (await get(`kith/v1/${call}?${new URLSearchParams(words)}`, signal)).json();
 	if (!answer.ok)
-		throw Object.assign(new Error(answer.error.message), {isAnswer: true});
+		throw Object.assign(new Error(answer.error.message), {isRefusal: true});
 	heard = performance.now();
 	return answer;
 }
 
-function choose(name) {
-	chosen = name;
+/* For catch(): returns kithd's refusal as a result, and passes on every other error. */
+const refusal = error => error.isRefusal ? error : Promise.reject(error);
+
+function choose(id) {
+	chosen = {id, isNew: true};
 	hurry.abort();
 }
 
 /* If not all rows fit, those that match the filter `bad` come first. */
-async function askWorstFirst(call, words, bad) {
-	const {[call]: rows, total, next} = await ask(call, [["limit", LIMIT], ...words]);
-	const worst = next ? (await ask(call, [["limit", LIMIT / 2], ...words, ["filter", bad]]))[call] : [];
+async function askWorstFirst(call, words, bad, filter = "") {
+	const {[call]: rows, total, next} = await ask(call, {...words, limit: LIMIT, filter});
+	const both = filter ? `(${filter}) and ${bad}` : bad;
+	const worst = next ? (await ask(call, {...words, limit: LIMIT / 2, filter: both}))[call] : [];
 	return {total, rows: [...new Map([...worst, ...rows].map(r => [r.id + r.node_id, r])).values()].slice(0, LIMIT)};
 }
 
-async function askMembers() {
-	const words = by("filter").value.trim().split(/\s+/).filter(w => w).map(w => ["filter", w]);
-	const {rows, total} = await askWorstFirst("members", words, "state=suspect,failed");
-	const rank = m => ["bad", "warn", "wait", "ok", "off"].indexOf(LOOKS[state(m)]);
-	return {total, members: rows.sort((a, b) => rank(a) - rank(b))};
+const PARTS = [drawStatus, drawLost, drawServices, drawMembers, drawLines];
+const complaint = error => `This page may be out of date: ${error.message}`;
+
+/* A part that fails shows its error, and stops no other part. */
+async function draw() {
+	const view = await askView(), errors = new Set();
+	for (const part of PARTS)
+		try {
+			await part(view);
+		} catch (error) {
+			errors.add(complaint(error));
+		}
+	put(by("errors"), [...errors].join("\n"));
+	drawAge();
 }
 
-const askMember = name => ask("members/" + encodeURIComponent(name)).then(answer => answer.member);
-
-async function look() {
-	const status = await ask("status");
-	if (chosen === status.self.name)
-		chosen = null;
-	const services = status.sync.ready ? await ask("counts") : {counts: [], total: 0};
-	const lost = await askLost(services.counts);
-	drawStatus(status, lost, services.counts);
-	await drawLost(lost);
-	await drawServices(services);
-	const members = await askMembers();
-	drawMembers(members);
-	const origin = chosen && await askMember(chosen).catch(() => null);
-	if (!origin) /* it may have been forgotten */
-		chosen = null;
-	drawMap(members.members, origin && origin.coordinate ? origin : await askMember(status.self.name));
-	await drawMember(status);
-	await drawLines();
+function drawAge() {
+	const s = Math.round((performance.now() - heard) / 1000), isStale = s >= STALE_S;
+	document.title = joined([isStale ? "stale" : title.verdict, title.cluster], " · ");
+	document.body.classList.toggle("stale", isStale);
+	put(by("stale"), isStale ? `kithd has not answered for ${s} s. The data below is stale.` : "");
 }
 
 const pause = ms => new Promise(done => setTimeout(done, ms));
@@ -498,29 +547,20 @@ async function run() {
 	for (let index = 0;;) {
 		const turn = hurry = new AbortController();
 		try {
-			await look();
+			await draw();
 			setTimeout(() => turn.abort(), 3 * WAIT_MS);
 			const answer = await ask("changes", {from: index, wait_ms: WAIT_MS}, turn.signal);
 			index = answer.index;
-			drawChanges(answer);
+			drawChanges(answer.changes);
 			await pause(250); /* where much happens, four turns a second are enough */
 		} catch (error) {
-			if (error.isAnswer)
-				put(by("count"), error.message);
-			else if (!turn.signal.aborted)
-				console.error(error);
-			if (!turn.signal.aborted)
-				await pause(1000);
+			if (error === turn.signal.reason)
+				continue;
+			put(by("errors"), complaint(error));
+			await pause(1000);
 		}
 	}
 }
-
-setInterval(() => {
-	const s = Math.round((performance.now() - heard) / 1000), isStale = s >= STALE_S;
-	document.body.classList.toggle("stale", isStale);
-	by("stale").hidden = !isStale;
-	put(by("stale"), `kithd has not answered for ${s} s. The data below is stale.`);
-}, 1000);
 
 let typed;
 by("services").addEventListener("toggle", () => hurry.abort(), true);
@@ -532,11 +572,12 @@ by("survey").addEventListener("click", async () => {
 	put(by("fleet"), "Asking…");
 	try {
 		const f = await ask("fleet", {}, AbortSignal.timeout(30000));
-		put(by("fleet"), f, [`At ${clock(Date.now() - f.survey_age_ms)}: ${f.state}`, f.message,
-			part(f.own_healthy, f.total, "member") + " healthy"].filter(t => t).join(" · "),
+		put(by("fleet"), f, joined([`At ${clock(Date.now() - f.survey_age_ms)}: ${f.state}`, f.message,
+			part(f.own_healthy, f.total, "member") + " healthy"], " · "),
 		...f.groups.map(g => make("details", {},
-			make("summary", {}, [count(g.members.length, "member"), g.own_state, g.version, g.build, g.profile,
-				...g.own_problems, ...g.own_notes, ...g.pending_settings].filter(t => t).join(" · ")),
+			make("summary", {}, joined([count(g.members.length, "member"),
+				...new Set(g.members.map(m => m.shown_state || g.own_state)), g.version, g.build, g.profile,
+				...g.own_problems, ...g.own_notes, ...g.pending_settings], " · ")),
 			`Issuer ${g.issuer.slice(0, 8)}, ${g.certificate_left_s < 0 ? "expired"
 				: span(1000 * g.certificate_left_s) + " left"}: ` + g.members.map(m => m.name).join(" "))));
 	} catch (error) {
@@ -544,4 +585,5 @@ by("survey").addEventListener("click", async () => {
 	}
 });
 by("back").addEventListener("click", () => choose(null));
+setInterval(drawAge, 1000);
 run();

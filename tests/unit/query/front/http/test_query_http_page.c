@@ -57,6 +57,7 @@ static void many_members_make_no_longer_page(void **state)
 	for (const char *p = w.text; (p = strstr(p, "<tr><td>")) != NULL; p++)
 		rows++;
 	assert_int_equal(rows, KITH_HTTP_PAGE_ROWS);
+	http_holds(&w, ">and 10 more");
 }
 
 /* What a page may load, run and be shown in is said by its headers; each of its files has them. */
@@ -77,7 +78,7 @@ static void nothing_comes_from_elsewhere(void **state)
 		assert_string_equal(http_header(&w, "X-Content-Type-Options"), "nosniff");
 		size += strlen(w.text);
 	}
-	assert_in_range(size, 1, 36 << 10);
+	assert_in_range(size, 1, 38 << 10);
 }
 
 static void the_map_is_told_where_members_lie(void **state)
