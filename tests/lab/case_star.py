@@ -251,6 +251,8 @@ def lost_hub(lab):
     shown = text(branch, "members")
     check("the member list warns", "out of date" in shown and re.search(r"h4 .* none\n", shown), shown)
     check("and so does kith why", branch.kith("why", "h4")["verdict"] == "no_hub")
+    check("the state of a member behind the hub is unknown, also in a filter",
+          re.search(r"unknown +h4 ", text(branch, "members", "state=unknown", "h4")), shown)
     lonely.kith("drain", "web")
     shown = text(lonely, "services", "web")
     check("the last knowledge has only what was reachable", hosts_in(shown) == {"h1"}, shown)
