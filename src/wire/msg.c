@@ -5,9 +5,9 @@
 #include <string.h>
 
 static const struct row {
-	const char *name, *fields;
+	const char *fields;
 } rows[] = {
-#define X(upper, lower, number, fields, help) [number] = {#lower, fields},
+#define X(upper, lower, number, fields, help) [number] = {fields},
 	KITH_MSGS(X)
 #undef X
 };
@@ -31,7 +31,7 @@ static const struct slot {
 
 static const struct row *find_row(uint32_t kind)
 {
-	if (kind >= sizeof(rows) / sizeof(rows[0]) || !rows[kind].name)
+	if (kind >= sizeof(rows) / sizeof(rows[0]) || !rows[kind].fields)
 		return NULL;
 	return &rows[kind];
 }
@@ -45,13 +45,6 @@ static const struct slot *find_slot(char letter)
 		KITH_ASSERT(i < sizeof(slots) / sizeof(slots[0]));
 	}
 	return &slots[i];
-}
-
-const char *kith_msg_name(unsigned kind)
-{
-	const struct row *row = find_row(kind);
-
-	return row ? row->name : NULL;
 }
 
 /* ---- reading */

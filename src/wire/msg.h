@@ -107,7 +107,5 @@ KITH_MUST_USE bool kith_msg_write(const struct kith_msg *m, uint8_t *out, size_t
 				  size_t *len);
 /* Bytes it would take. */
 size_t kith_msg_len(const struct kith_msg *m);
-/* "ping", ...; NULL for an unknown number. */
-const char *kith_msg_name(unsigned kind);
 
 #endif

@@ -82,7 +82,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 
 	while ((rc = kith_msg_next(plain, &at, &m, &unknown)) == 1) {
 		KITH_ASSERT(at > before && at <= len);
-		KITH_ASSERT(kith_msg_name(m.kind) != NULL);
 		borrows_from(&m, plain);
 		comes_back(&m, at - before);
 		before = at;

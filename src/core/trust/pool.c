@@ -3,9 +3,7 @@
 
 #include "base/check.h"
 #include "base/cur.h"
-#include "base/map.h"
 #include "base/mem.h"
-#include "base/slab.h"
 #include "core/runtime/state.h"
 #include "core/trust/fact.h"
 #include <string.h>
@@ -17,12 +15,6 @@ struct entry {
 	struct kith_cid cid;
 	uint8_t signer[KITH_KEY_LEN];
 	bool is_certificate;
-};
-
-struct kith_pool {
-	const struct kith_alloc *alloc;
-	struct kith_slab entries;
-	struct kith_map by_bytes;
 };
 
 /* The second half of a signature depends on all that was signed, and on the key. */
@@ -63,11 +55,6 @@ void kith_pool_free(struct kith_pool **pool)
 	kith_slab_fini(&p->entries);
 	kith_mem_free(p->alloc, p);
 	*pool = NULL;
-}
-
-uint32_t kith_pool_count(const struct kith_pool *pool)
-{
-	return pool->entries.count;
 }
 
 const struct kith_alloc *kith_pool_alloc(const struct kith_pool *pool)

@@ -16,18 +16,23 @@
 #ifndef KITH_CORE_POOL_H
 #define KITH_CORE_POOL_H
 
+#include "base/map.h"
+#include "base/slab.h"
 #include <kith/types.h>
 #include <stdbool.h>
 
 struct kith_node;
-struct kith_pool;
+
+struct kith_pool {
+	const struct kith_alloc *alloc;
+	struct kith_slab entries;
+	struct kith_map by_bytes;
+};
 
 /* A pool with memory of its own, C's. `key` keys its index: any bits. KITH_ENOMEM. */
 KITH_MUST_USE int kith_pool_new(struct kith_pool **pool, const uint64_t key[2]);
 /* Frees it and sets *pool to NULL; all its nodes were freed before. NULL inside is fine. */
 void kith_pool_free(struct kith_pool **pool);
-/* How many different facts it holds. */
-uint32_t kith_pool_count(const struct kith_pool *pool);
 
 /* --- for core/trust/fact alone --------------------------------------------------------------------- */
 

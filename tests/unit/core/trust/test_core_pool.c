@@ -56,7 +56,7 @@ static void both_end(struct two *t)
 {
 	fix_end(&t->f);
 	fix_end(&t->g);
-	assert_int_equal(kith_pool_count(t->pool), 0);
+	assert_int_equal(t->pool->entries.count, 0);
 	kith_pool_free(&t->pool);
 	assert_null(t->pool);
 }
@@ -72,19 +72,19 @@ static void the_same_bytes_are_one_fact(void **state)
 
 	(void)state;
 	both_start(&t);
-	assert_int_equal(kith_pool_count(t.pool), 4); /* certificate and record of each */
+	assert_int_equal(t.pool->entries.count, 4); /* certificate and record of each */
 	person_init(&t.f, &p, 1);
 	a = person_known(&t.f, &p);
 	b = person_known(&t.g, &p);
 	assert_ptr_equal(a->record, b->record);
 	assert_ptr_equal(a->certificate, b->certificate);
-	assert_int_equal(kith_pool_count(t.pool), 6);
+	assert_int_equal(t.pool->entries.count, 6);
 	record = a->record;
 	/* Whether they are expected changes nothing, nor does it for what nobody has verified. */
 	raws[0] = record->fact.raw;
 	kith_pool_expect(t.pool, raws, 2);
 	assert_int_equal(record->fact.refs, 4);
-	assert_int_equal(kith_pool_count(t.pool), 6);
+	assert_int_equal(t.pool->entries.count, 6);
 	/* A newer one of which only one of them knows. */
 	p.seq++;
 	person_known(&t.f, &p);
@@ -92,10 +92,10 @@ static void the_same_bytes_are_one_fact(void **state)
 	assert_ptr_equal(b->record, record);
 	assert_ptr_equal(a->certificate, b->certificate);
 	assert_int_equal(b->record->seq, 1);
-	assert_int_equal(kith_pool_count(t.pool), 7);
+	assert_int_equal(t.pool->entries.count, 7);
 	person_known(&t.g, &p);
 	assert_ptr_equal(a->record, b->record);
-	assert_int_equal(kith_pool_count(t.pool), 6);
+	assert_int_equal(t.pool->entries.count, 6);
 	both_end(&t);
 }
 
@@ -110,11 +110,11 @@ static void a_node_may_go_before_the_other(void **state)
 	person_known(&t.f, &p);
 	person_known(&t.g, &p);
 	fix_end(&t.f);
-	assert_int_equal(kith_pool_count(t.pool), 4);
+	assert_int_equal(t.pool->entries.count, 4);
 	assert_int_equal(person_peer(&t.g, &p)->record->epoch, 1);
 	assert_string_equal(person_peer(&t.g, &p)->certificate->c.name, "p1");
 	fix_end(&t.g);
-	assert_int_equal(kith_pool_count(t.pool), 0);
+	assert_int_equal(t.pool->entries.count, 0);
 	kith_pool_free(&t.pool);
 }
 
