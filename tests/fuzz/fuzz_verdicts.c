@@ -26,7 +26,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	fix_setup(&f);
 	for (uint32_t i = 0; i < COMPANY; i++) {
 		person_init(&f, &company[i], i + 1);
-		company[i].body.flags |= KITH_MEMBER_VERDICTS;
 		(void)person_known(&f, &company[i]);
 		person_pair(&f, &company[i]);
 		if (buf[0] >> i & 1)

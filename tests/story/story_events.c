@@ -76,7 +76,7 @@ static void one_event_is_fast_and_outside_the_view(void **state)
 	cluster_view(c, 0, &after);
 	assert_memory_equal(before.root, after.root, sizeof(before.root));
 
-	/* Three quarters of the members skip the new messages, as older releases do. */
+	/* Three quarters of the members drop all events. */
 	for (uint32_t i = 0; i < 12; i++)
 		cluster_node(c, i)->disabled |= KITH_FEATURE_BROADCAST;
 	send_events(c, 15, 20, 10);

@@ -114,7 +114,7 @@ static void it_ends_early_or_at_its_timeout(void **state)
 	expect_answers(o, 4);
 	assert_true(o.took <= 20 * MS);
 	expect_answers(run_query(c, 0, 10000), 0);
-	cluster_node(c, HOSTS - 1)->disabled |= KITH_FEATURE_BROADCAST; /* an older release */
+	cluster_node(c, HOSTS - 1)->disabled |= KITH_FEATURE_BROADCAST; /* it drops the query */
 	o = run_query(c, HOSTS, 2000);
 	expect_answers(o, HOSTS - 1);
 	assert_true(o.took >= 2 * S);

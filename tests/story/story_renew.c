@@ -117,7 +117,7 @@ static void store(struct cluster *c, uint32_t i)
 	process_tick(&c->nodes[i]);
 }
 
-/* This host never reports a stored certificate, like an older release. */
+/* This host never reports a stored certificate, like a program that drives a node. */
 static void an_absent_member_gets_it_on_its_return(void **state)
 {
 	struct cluster *c = story_joined(3, 2620);

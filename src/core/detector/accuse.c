@@ -98,8 +98,8 @@ static int count_relayed_refusals(const struct kith_node *n, const struct kith_c
 
 void kith_accuse(struct kith_node *n, struct kith_case *c, uint8_t kind, uint8_t path)
 {
-	/* After a verdict elsewhere, verdict repair informs the rest, if all take part in it. */
-	if (c->has_witness && n->peers->unrepaired == 0)
+	/* After a verdict elsewhere, verdict repair informs the rest. */
+	if (c->has_witness && KITH_USES(n, VERDICTS))
 		return;
 	if (c->own_quiet || kith_timeout_in_grace(n, c))
 		return;

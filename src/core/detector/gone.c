@@ -74,7 +74,7 @@ void kith_gone_on_report(struct kith_node *n, const struct kith_mid *from, const
 	p = kith_peer_find(n, &mid);
 	if (p == NULL || p->is_self || p->is_reached || p->status == KITH_STATUS_FAILED ||
 	    m->e != p->record->epoch || m->q != p->record->seq || n->own->is_over ||
-	    !kith_peer_repairs_verdicts(n->own->peer) || memcmp(from, &mid, sizeof(mid)) == 0)
+	    !KITH_USES(n, VERDICTS) || memcmp(from, &mid, sizeof(mid)) == 0)
 		return;
 	at = n->now - kith_us_min(m->t * KITH_MS, kith_peer_lingers(n, p));
 	if (p->status == KITH_STATUS_LEFT) {

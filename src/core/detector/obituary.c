@@ -18,11 +18,10 @@ static void add_suspicions(struct kith_packet *pk, const struct kith_peer *about
 			kith_packet_add_record(pk, c->held[i].record->raw);
 }
 
-/* When a partition ends, a probe of each member costs less than a new record from each.
- * Older releases need that record. */
+/* When a partition ends, a probe of each member costs less than a new record from each. */
 void kith_obituary_carry(const struct kith_node *n, struct kith_packet *pk)
 {
-	if (kith_peer_is_up(pk->to) || n->peers->unrepaired > 0 ||
+	if (kith_peer_is_up(pk->to) || !KITH_USES(n, VERDICTS) ||
 	    !(kith_mass_failure_is_recent(n) || pk->to->is_long_failed))
 		add_suspicions(pk, pk->to);
 }
@@ -31,7 +30,7 @@ void kith_obituary_tell(struct kith_node *n, struct kith_peer *to, const struct 
 {
 	struct kith_packet pk;
 
-	if (about->status != KITH_STATUS_FAILED || kith_peer_repairs_verdicts(to) ||
+	if (about->status != KITH_STATUS_FAILED || KITH_USES(n, VERDICTS) ||
 	    kith_peer_case(about) == NULL || !kith_charge(n, to, KITH_CHARGE_OBITUARY) ||
 	    !kith_packet_begin(n, &pk, to))
 		return;

@@ -14,7 +14,7 @@ struct kith_peer;
 /* Adds the suspicions of the packet's receiver, so that it refutes them. */
 void kith_obituary_carry(const struct kith_node *n, struct kith_packet *pk);
 /* `to` seems to have missed the failure of `about`. Sends it the suspicions, at most once a second,
- * if its release has no verdict repair (core/detector/verdicts.h). */
+ * but only in the simulator's baselines, which have no verdict repair. */
 void kith_obituary_tell(struct kith_node *n, struct kith_peer *to, const struct kith_peer *about);
 
 #endif

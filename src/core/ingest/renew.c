@@ -48,8 +48,8 @@ static int tell(struct kith_node *n, struct kith_peer *p)
 	return 0;
 }
 
-/* The host itself may move from one ticket to the next. A member of an older release would adopt
- * any certificate, but this node does not bring it one against the rule. */
+/* The host itself may move from one ticket to the next. A record from a snapshot of 1.0.0 allows
+ * any certificate, but this node does not bring its owner one against the rule. */
 static bool may_deliver(const struct kith_node *n, const struct kith_peer *p,
 			const struct kith_cert_fact *cert)
 {

@@ -3,7 +3,7 @@
  * core/local/hubs.h: the signed list of hubs (kith-protocol(7), SIGNED HUBS).
  *
  * Every member of a partial mesh repeats its list at the end of its own record, so the newest list
- * spreads like any news, also through earlier releases. The host turns the list into seeds, and
+ * spreads like any news. The host turns the list into seeds, and
  * confirms the list once one of its hubs has answered; see host/hubs.h.
  */
 #ifndef KITH_CORE_HUBS_H

@@ -223,12 +223,12 @@ static kith_us former_age_us(const struct kith_node *n, const struct head *h)
 	return kith_us_max(0, ((int64_t)n->kept->newest - h->since) * KITH_SECOND);
 }
 
-/* The next save dates the entry anew. The owner's entry follows, so that version 1.1 skips it quietly. */
+/* The next save dates the entry anew. */
 static void resume_former(struct kith_node *n, struct kith_peer *owner, struct kith_service_entry *o,
 			  kith_us age_us)
 {
 	o->changed = n->now - age_us;
-	o->is_kept = owner->is_kept = false;
+	o->is_kept = false;
 	kith_catalogue_wake_at(n, owner, o->changed + kith_former_life_us(owner->record));
 }
 

@@ -23,6 +23,7 @@ enum kith_feature {
 	KITH_FEATURE_BROADCAST = 1 << 11,    /* accept user events and queries */
 	KITH_FEATURE_SHEDDING = 1 << 12,     /* do less while overloaded */
 	KITH_FEATURE_BUDGET = 1 << 13,	     /* congestion control */
+	KITH_FEATURE_VERDICTS = 1 << 14,     /* verdict repair */
 };
 
 #define KITH_USES(n, feature) (((n)->disabled & KITH_FEATURE_##feature) == 0)

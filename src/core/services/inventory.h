@@ -7,7 +7,7 @@
  * earlier one. It thus replaces any number of deletions, and needs neither a running owner nor
  * trust in the member that delivers it.
  *
- * Each page is a deletion with a reserved key, so older members store it and pass it on.
+ * Each page is a deletion with a reserved key, so it spreads like any other.
  * Page 0 covers all keys. If they do not fit, each of the other pages covers an eighth of them.
  *
  *	0 zero[7] | 7 page u8 | 8 flags | 9 key[8] ...

@@ -193,7 +193,7 @@ static bool merge(struct kith_node *n, struct kith_sync *y, const struct kith_pe
 		c = o == NULL ? 1 : !has ? -1 : memcmp(o->record->key, blob.p + i, KITH_SERVICE_KEY);
 		/* Signed twice with one number: both go over, and all keep the same. */
 		differs = c == 0 && o->record->seq == seq && o->record->leaf != leaf &&
-			  (leaf != 0 || !kith_offer_is_deleted(o)); /* older members list 0 for a page */
+			  (leaf != 0 || !kith_offer_is_deleted(o)); /* a deletion is listed with 0 */
 		if (((c < 0 && !awaits_page(os, o->record, blob)) || differs ||
 		     (c == 0 && o->record->seq > seq)) &&
 		    !pick(n, &y->bring, &p->record->mid, o->record->key))

@@ -185,8 +185,7 @@ void kith_plain_set(struct kith_node *n, const struct kith_plain *how)
 	if (!how->is_on)
 		return;
 	n->rules = how->has_suspicion ? &lifeguard_rules : &swim_rules;
-	n->own->body.flags &= (uint8_t)~KITH_MEMBER_VERDICTS;
-	n->disabled |= KITH_FEATURE_SHEDDING | KITH_FEATURE_BUDGET;
+	n->disabled |= KITH_FEATURE_SHEDDING | KITH_FEATURE_BUDGET | KITH_FEATURE_VERDICTS;
 	n->disabled |= KITH_FEATURE_EAGER_GOSSIP | KITH_FEATURE_RING_PROBE | KITH_FEATURE_KNOWN_RELAYS |
 		       KITH_FEATURE_PAUSE | KITH_FEATURE_DIRECT_REFUTE | KITH_FEATURE_QUOTA |
 		       (how->has_health ? 0 : KITH_FEATURE_LOCAL_HEALTH) |

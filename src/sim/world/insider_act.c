@@ -312,7 +312,7 @@ static void act_squat(struct cluster_node *n)
 		return;
 	h.owner = id.mid;
 	m.certificate = (struct kith_bytes){certificate, len};
-	body.claim.has_issuer = false; /* as an older release */
+	body.claim.has_issuer = false; /* as in a snapshot of 1.0.0 */
 	len = sizeof(body_bytes);
 	if (kith_member_body_write(&body, body_bytes, &len) != 0)
 		return;

@@ -55,6 +55,7 @@ static void who_tells_of_the_dead_is_told(void **state)
 
 	(void)state;
 	scene_setup(&s, 4);
+	s.f.n->disabled = KITH_FEATURE_VERDICTS;
 	teller = &s.more[3];
 	len = person_record(&s.f, &s.target, tells);
 	for (uint32_t i = 0; i < 3; i++)
@@ -87,6 +88,7 @@ static void who_asks_for_it_gets_them_too(void **state)
 
 	(void)state;
 	scene_setup(&s, 4);
+	s.f.n->disabled = KITH_FEATURE_VERDICTS;
 	want.mid = s.target.id.mid.b;
 	for (uint32_t i = 0; i < 3; i++)
 		other_says(&s, i, SILENT);
@@ -101,7 +103,7 @@ static void who_asks_for_it_gets_them_too(void **state)
 	assert_int_equal(person_heard(&s.f, &s.more[3], KITH_MSG_INTRO, NULL), 1);
 	assert_int_equal(told(&s, &s.more[3]), 3);
 	person_init(&s.f, &s.more[4], 9);
-	s.more[4].body.flags |= KITH_MEMBER_VERDICTS;
+	s.f.n->disabled = 0;
 	(void)person_known(&s.f, &s.more[4]);
 	person_pair(&s.f, &s.more[4]);
 	fix_forget(&s.f);

@@ -20,7 +20,6 @@ static void start(uint32_t count)
 	kith_period_stop(f.n);
 	for (uint32_t i = 0; i < count; i++) {
 		person_init(&f, &people[i], i + 1);
-		people[i].body.flags |= KITH_MEMBER_FETCHES | KITH_MEMBER_VERDICTS;
 		person_known(&f, &people[i])->heard_session = true;
 		person_pair(&f, &people[i]);
 		kith_rumor_drop(f.n, &peer(i)->rumor, &peer(i)->record->fact);
@@ -96,10 +95,6 @@ static void an_ack_has_the_digest_only_if_needed(void **state)
 	person_say(&f, partner, &ping);
 	assert_int_equal(person_heard(&f, partner, KITH_MSG_VERDICTS, &m), 1);
 	assert_int_equal(m.k, kith_get_u32(people[1].id.mid.b + 4) | 1);
-	person_joins(&f, &people[FEW], FEW + 1); /* an older release */
-	person_say(&f, &people[FEW], &ping);
-	assert_int_equal(person_heard(&f, &people[FEW], KITH_MSG_ACK, NULL), 1);
-	assert_int_equal(person_heard(&f, &people[FEW], KITH_MSG_VERDICTS, NULL), 0);
 }
 
 static void a_lasting_difference_is_compared_less_often(void **state)

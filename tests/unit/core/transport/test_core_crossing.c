@@ -19,7 +19,6 @@ static int setup(void **state)
 		person_init(&f, &people[i], i + 1);
 		if (i >= NEAR)
 			person_zone(&f, &people[i], "far");
-		people[i].body.flags |= KITH_MEMBER_FETCHES | KITH_MEMBER_VERDICTS;
 		peers[i] = person_known(&f, &people[i]);
 		peers[i]->heard_session = true;
 		person_pair(&f, &people[i]);

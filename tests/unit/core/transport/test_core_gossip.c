@@ -68,6 +68,7 @@ static void it_is_told_so_often_and_no_more(void **state)
 
 	(void)state;
 	scene_setup(&s, 3);
+	kith_gossip_note_probe(s.f.n, true); /* without loss, a few announcements suffice */
 	put(&s, 0, KITH_LANE_RECORD);
 	for (i = 0; i < sends; i++) {
 		assert_non_null(rumor(&s, 0));
