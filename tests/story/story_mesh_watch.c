@@ -178,15 +178,14 @@ static void a_server_is_watched_while_its_predecessor_does_not_probe_it(void **s
 	cluster_free(&c);
 }
 
-/* A hub of an earlier release watches nobody. */
-static void two_probes_in_31_go_through_a_hub(void **state)
+static void no_probe_goes_through_a_hub_at_rest(void **state)
 {
 	struct cluster *c = mesh_running(HUBS, 0, MANY);
 	const uint64_t before = CLUSTER_TOTAL(c, rounds_relayed);
 
 	(void)state;
 	cluster_run(c, 31 * S);
-	assert_in_range(CLUSTER_TOTAL(c, rounds_relayed) - before, MANY, 2 * MANY);
+	assert_int_equal(CLUSTER_TOTAL(c, rounds_relayed), before);
 	cluster_free(&c);
 }
 
@@ -470,7 +469,7 @@ int main(void)
 		cmocka_unit_test(a_small_office_is_watched_although_its_hosts_probe_each_other),
 		cmocka_unit_test(a_server_is_watched_once_its_predecessor_has_no_path),
 		cmocka_unit_test(a_server_is_watched_while_its_predecessor_does_not_probe_it),
-		cmocka_unit_test(two_probes_in_31_go_through_a_hub),
+		cmocka_unit_test(no_probe_goes_through_a_hub_at_rest),
 		cmocka_unit_test(a_restarted_hub_still_reports_a_member_that_it_was_told_to_forget),
 		cmocka_unit_test(a_laptop_probes_the_members_that_its_hub_has_long_forgotten),
 		cmocka_unit_test(servers_keep_a_flow_open_only_without_a_hub),

@@ -9,8 +9,6 @@
 #include "core/members/evidence.h"
 #include "core/trust/self.h"
 
-/* A prime, so that the turns fall on all distances of the ring. */
-enum { RELAYED_PERIODS = 31 };
 enum { DIFFERING_ACKS = 8, DIFFERING_RELAYED_PERIODS = 4 };
 
 /* --- the probes of each period --------------------------------------------------------------- */
@@ -56,13 +54,11 @@ void kith_mesh_on_root(struct kith_node *n, const struct kith_peer *p, bool diff
 		*acks = differs ? *acks + (*acks < DIFFERING_ACKS) : 0;
 }
 
-/* Two turns in 31 go through a hub, because a hub of an earlier release watches nobody. Two in four
- * do while the hubs have another view, because they may have forgotten a dead member. */
+/* Two turns in four go through a hub while the hubs have another view, because they may have
+ * forgotten a dead member. */
 static bool is_relayed_turn(const struct kith_mesh_state *m)
 {
-	if (m->differing_acks == DIFFERING_ACKS)
-		return m->turn % DIFFERING_RELAYED_PERIODS < 2;
-	return m->turn % RELAYED_PERIODS < 2;
+	return m->differing_acks == DIFFERING_ACKS && m->turn % DIFFERING_RELAYED_PERIODS < 2;
 }
 
 /* A node probes a neighbour instead of a member that it leaves to the hubs. */

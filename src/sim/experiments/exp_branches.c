@@ -14,7 +14,6 @@
 
 enum { HUBS = 3, LAPTOPS = 50, BRANCHES_MIN = 4, HUB_BYTES_PER_S = 100000000 / 8 };
 
-/* The relayed probes of a branch repeat after 31 periods. */
 static const kith_us rest_us = 31 * KITH_SECOND, patience_us = 300 * KITH_SECOND;
 
 static const struct sim_table tables[] = SIM_ONE_TABLE(
