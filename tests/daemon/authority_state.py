@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 """An authority's command succeeds only for what is stored and in effect, and survives a torn log.
 
-OLD_KITHD runs the scenes against the daemon of an earlier release.
+OLD_KITHD runs the scenes against the daemon of the previous release.
 """
 
 import fcntl
@@ -150,9 +150,7 @@ def full_disk():
     clock, first = cluster()
     first.kith("admit", "b")
     first.kith("authority", "renewer", "r")
-    commands = [("revoke", "b"), ("authority", "retire", "r")]
-    if "OLD_KITHD" not in os.environ:
-        commands.append(("authority", "vouch", "site"))
+    commands = [("revoke", "b"), ("authority", "retire", "r"), ("authority", "vouch", "site")]
     limits = resource.prlimit(first.process.pid, resource.RLIMIT_FSIZE)
     resource.prlimit(first.process.pid, resource.RLIMIT_FSIZE, (0, limits[1]))
     for words in commands:

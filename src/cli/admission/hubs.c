@@ -233,7 +233,7 @@ static bool lacks_second_hub(const struct kith_hub_change *x)
 static void report(struct kith_cli *c, struct kith_hub_change *x)
 {
 	static const char *const labels[] = {"has not reached them yet", "away since the change",
-					     "in a full mesh, or older than 1.7.0"};
+					     "in a full mesh"};
 	const uint64_t following = count_of(x, "following");
 	char names[KITH_ROTATION_NAMES_TEXT];
 

@@ -11,7 +11,7 @@ enum kith_exit kith_change_ask(struct kith_cli *c, const char *command, struct k
 /* The same with a member's name as the only argument, or with none (NULL). Initialises *r. */
 enum kith_exit kith_change_call(struct kith_cli *c, const char *command, const char *name,
 				struct kith_reply *r);
-/* Returns whether kithd reports that all was as requested already. Releases up to 1.0.0 never do. */
+/* Returns whether kithd reports that all was as requested already. */
 static inline bool kith_change_is_none(const struct kith_reply *r)
 {
 	return kith_reply_bool(r->root, "unchanged", false);

@@ -115,7 +115,7 @@ static enum kith_exit load(struct reader *r, const char *path)
 }
 
 /* A directory of Consul usually holds its agent's settings in HCL. They are not sent, because they
- * hold its keys, and an older kithd would refuse them. */
+ * hold its keys. */
 static enum kith_exit add_file(struct reader *r, const char *path)
 {
 	const enum kith_exit got = load(r, path);

@@ -107,7 +107,7 @@ static void print_entry(struct kith_cli *c, struct kith_reply *r, struct kith_va
 		fprintf(c->out, "%s%18s%s\n", indent, "", path + 2);
 }
 
-/* "event, query, service (web db-*)". An older kithd sends no patterns. */
+/* "event, query, service (web db-*)" */
 static void print_rights(struct kith_cli *c, struct kith_reply *r, struct kith_value member,
 			 const char *indent)
 {

@@ -19,7 +19,7 @@ static enum kith_exit kith_cmd_forget(struct kith_cli *c, const struct kith_args
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", a->operands[0]);
-	if (is_everywhere) /* an older kithd refuses the key */
+	if (is_everywhere)
 		kith_write_key_bool(&q.w, "everywhere", true);
 	got = kith_change_ask(c, "kith.forget", &q, &r);
 	if (got == KITH_EXIT_YES && !c->json) {

@@ -164,7 +164,7 @@ static enum kith_exit ring_write(struct kith_cli *c, struct ring *k)
 }
 
 /* A change that the member does not take is undone, so that the command can be repeated. It stays for
- * an unreachable member, because a program with an older libkith rereads the file on its own. */
+ * an unreachable member, which may have read the file already. */
 static enum kith_exit change(struct kith_cli *c, struct ring *k)
 {
 	enum kith_exit got;
