@@ -138,7 +138,7 @@ static int greet(struct kith_exchange *x)
 
 	kith_request_begin(&w, &body);
 	kith_write_key_u64(&w, "Version", RPC_VERSION);
-	if (sudo_user != NULL) /* for the history; earlier releases ignore the key */
+	if (sudo_user != NULL) /* for the history */
 		kith_write_key_text(&w, "SudoUser", sudo_user);
 	kith_write_end(&w);
 	rc = kith_exchange_send(x, "handshake", &body, x->deadline_ms);

@@ -7,9 +7,6 @@
  *
  * - An answer that is not kept has every confirmed change.
  * - A loop that wakes only for the descriptor ends with kithd's view, and then sleeps.
- *
- * MODEL_OLD_KITHD omits the crashes, because an older kithd then undoes its last
- * deregistrations. It also waits for the node's start; see await_start().
  */
 #include <kith/client.h>
 #include <poll.h>
@@ -53,19 +50,6 @@ static int some_name(void)
 	return below(below(4) > 0 ? BUSY_NAMES : NAMES);
 }
 
-/* Up to version 1.0.0, a starting kithd confirms a registration before it can list the service. */
-static void await_start(void)
-{
-	char name[16];
-	const struct kith_client_service s = {.name = name, .id = name, .port = 1};
-	const struct kith_client_answer *a;
-
-	snprintf(name, sizeof(name), "start%d", step);
-	CLAIM(kith_client_register(writer, &s, LONG_MS) == 0);
-	while (kith_client_services(writer, name, LONG_MS, &a) != 0 || a->count == 0)
-		CLAIM(kith_client_wait(writer, name, LONG_MS) == 1);
-}
-
 static void bring_up(void)
 {
 	const struct kith_client_answer *a;
@@ -78,8 +62,6 @@ static void bring_up(void)
 	CLAIM(kithd > 0 && kill(kithd, SIGCONT) == 0);
 	while (kith_client_members(writer, LONG_MS, &a) != 0 || a->is_kept)
 		CLAIM(kith_client_wait(writer, NULL, LONG_MS) == 1);
-	if (state == DOWN && getenv("MODEL_OLD_KITHD") != NULL)
-		await_start();
 	state = UP;
 }
 
@@ -195,7 +177,7 @@ static void act(void)
 	else if (draw < 88)
 		change(i);
 	else if (draw < 92)
-		strike(signals[below(getenv("MODEL_OLD_KITHD") != NULL ? 3 : 4)]);
+		strike(signals[below(4)]);
 	else if (draw < 94)
 		use_in_child(i);
 	else

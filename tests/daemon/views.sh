@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: ISC
 #
 # The local view of libkith-client, with a real kithd. MODEL_SEEDS chooses the seeds of the model test.
-# With MODEL_OLD_KITHD=1 and an earlier release in KITHD, only that test runs.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 . "$top_srcdir/tests/support/example.sh"
@@ -17,10 +16,6 @@ for seed in ${MODEL_SEEDS:-1 2}; do
 		"${top_builddir:?}/tests/api/model" "$seed" 300 "$kithd" -c "$tmp/none.conf" --state "$tmp/a" \
 		--socket "$KITH_SOCKET" -o "network.listen=$own_ip:5484" -o dns.listen= -o log.level=error
 done
-if [ -n "${MODEL_OLD_KITHD-}" ]; then
-	done_testing
-	exit
-fi
 
 rm -f "$tmp/a/services"
 # shellcheck disable=SC3045 # every shell of Linux has it
