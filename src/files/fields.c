@@ -102,11 +102,10 @@ static void on_item(struct parse *p, const struct kith_ini_item *item)
 }
 
 /* Further lines of a value are base64, where '=' only pads the end. */
-static bool stands_alone(void *ctx, const struct kith_ini_indented *line)
+static bool stands_alone(const struct kith_ini_indented *line)
 {
 	const char *equals = strchr(line->text, '=');
 
-	(void)ctx;
 	return equals != NULL && equals[strspn(equals, "=")] != '\0';
 }
 

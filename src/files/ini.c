@@ -130,7 +130,7 @@ static bool is_continuation(const struct kith_ini *ini, const char *text)
 
 	if (indent == 0 || ini->key[0] == '\0')
 		return false;
-	return ini->stands_alone == NULL || !ini->stands_alone(ini->ctx, &line);
+	return ini->stands_alone == NULL || !ini->stands_alone(&line);
 }
 
 /* Returns true if the line in ini->text is an item. */

@@ -35,8 +35,7 @@ struct kith_ini {
 	const char *at, *end;
 	struct kith_report *report; /* NULL discards errors */
 	/* Returns true if the line is not a further value. NULL: it always is one. */
-	bool (*stands_alone)(void *ctx, const struct kith_ini_indented *line);
-	void *ctx;
+	bool (*stands_alone)(const struct kith_ini_indented *line);
 
 	unsigned line, section_line;
 	size_t key_indent;

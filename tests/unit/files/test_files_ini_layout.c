@@ -78,9 +78,8 @@ static void write_item(struct kith_text *t, const char *newline, struct expected
 	end_line(t, newline, e);
 }
 
-static bool stands_alone(void *ctx, const struct kith_ini_indented *line)
+static bool stands_alone(const struct kith_ini_indented *line)
 {
-	(void)ctx;
 	return !line->is_deeper;
 }
 
