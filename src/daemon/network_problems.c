@@ -9,6 +9,8 @@
 /* A problem that returns sooner has not ended, so a flickering one does not fill the log. */
 #define QUIET_US (15 * KITH_SECOND)
 
+#define VERSIONS_GAP_US (10 * KITH_SECOND) /* less than QUIET_US */
+
 #define FIRST_RECHECK_US (5 * KITH_SECOND) /* the node counts closer failures once */
 #define RECHECK_GAP_US (60 * KITH_SECOND)
 
@@ -72,6 +74,17 @@ static void recheck_tcp(struct kith_network_problems *l, struct kith_node *node,
 	l->cursor = 0;
 }
 
+/* This walks all members, so it waits while their number stays the same. An open problem is always
+ * looked at again before it counts as ended. */
+static void poll_versions(struct kith_network_problems *l, struct kith_condition *s)
+{
+	if (s->app->t.now < l->versions_at && s->view.alive == l->alive)
+		return;
+	l->versions_at = s->app->t.now + VERSIONS_GAP_US;
+	l->alive = s->view.alive;
+	kith_problem_of_old_members(s);
+}
+
 void kith_network_problems_turn(struct kith_network_problems *l, struct kith_log *log,
 				struct kith_app *app)
 {
@@ -88,6 +101,7 @@ void kith_network_problems_turn(struct kith_network_problems *l, struct kith_log
 	kith_node_self(app->host.node, &s.self);
 	kith_node_feedback(app->host.node, &s.feedback);
 	kith_problems_of_network(&s);
+	poll_versions(l, &s);
 	for (int i = 0; i < KITH_NETWORK_PROBLEMS_CODES; i++) {
 		if (l->open[i].code == NULL || now - l->open[i].seen_at < QUIET_US)
 			continue;

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: ISC */
-/* daemon/network_problems.h: logs when a network problem of kith status begins and ends. The node
- * has no event for these, because they are conclusions from several observations. It also tests a
- * blocked TCP port again. */
+/* daemon/network_problems.h: logs when a network problem of kith status, or member_too_old, begins
+ * and ends. The node has no event for these, because they are conclusions from several observations.
+ * It also tests a blocked TCP port again. */
 #ifndef KITH_DAEMON_NETWORK_PROBLEMS_H
 #define KITH_DAEMON_NETWORK_PROBLEMS_H
 
 #include "daemon/runtime/log.h"
 #include "query/state/state.h"
 
-enum { KITH_NETWORK_PROBLEMS_CODES = 12 }; /* more than kith_problems_of_network() has */
+enum { KITH_NETWORK_PROBLEMS_CODES = 12 }; /* more than the poll can find */
 
 struct kith_network_problems {
 	struct {
 		const char *code; /* static; NULL: the entry is free */
 		kith_us seen_at;
 	} open[KITH_NETWORK_PROBLEMS_CODES];
-	kith_us poll_at, ping_at;
+	kith_us poll_at, ping_at, versions_at;
+	uint32_t alive;		/* members at the last look at their versions */
 	struct kith_mid pinged; /* last */
 	uint32_t cursor;	/* of kith_node_symptoms(): the next member to ping */
 };

@@ -77,7 +77,7 @@
 	X(NODE_DUPLICATE, "node.duplicate", ERROR, \
 	  "another process uses this identity, or old state was restored") \
 	X(NETWORK_PROBLEM, "network.problem", WARN, \
-	  "an address, a port or a link does not work, or a member's clock is far off") \
+	  "an address, a port or a link does not work, a member's clock is far off, or a member is too old") \
 	X(NETWORK_CLEARED, "network.cleared", INFO, "that problem has ended") \
 	X(DROPPED, "packets.dropped", WARN, \
 	  "packets from a host are being dropped; kith status shows the fix") \

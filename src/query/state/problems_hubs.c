@@ -191,5 +191,5 @@ void kith_problems_of_hubs(struct kith_condition *s)
 	lagging_members(s, KITH_HUBS_GROUP_WAITING, "not reached the newest hubs yet", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_ABSENT, "been away since the hubs changed", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_UNABLE, "no signed hubs",
-			"upgrade each such member to 1.7.0, and check its network.mesh");
+			"check network.mesh on each such member");
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: ISC */
-/* How often kithd tests blocked TCP ports again. */
+/* How often kithd tests blocked TCP ports again, and when it logs a member that is too old. */
 #include "daemon/network_problems.h"
+#include "host/clock.h"
 #include "support/fake_node.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -16,6 +18,12 @@ static struct kith_network_problems problems;
 static struct kith_node *node;
 static struct kith_log *logger;
 static struct kith_app app;
+
+/* The log reads this clock. The real one would link the real node too. */
+int64_t kith_clock_unix_ms(void)
+{
+	return app.t.now / KITH_MS;
+}
 
 static int setup(void **state)
 {
@@ -86,6 +94,44 @@ static void a_congested_path_gets_no_ping(void **state)
 	assert_int_equal(node->pinged_count, 1);
 }
 
+struct floor_lines {
+	int begun, ended;
+};
+
+static void count_floor_lines(void *ctx, enum kith_log_level level, const char *text)
+{
+	struct floor_lines *lines = ctx;
+
+	(void)level;
+	lines->begun += strstr(text, "network.problem code=member_too_old why=\"old (") != NULL;
+	lines->ended += strstr(text, "network.cleared code=member_too_old") != NULL;
+}
+
+static void an_old_member_is_logged_once_and_at_once(void **state)
+{
+	struct floor_lines lines = {0, 0};
+	struct kith_member *old = &node->members[1];
+
+	(void)state;
+	node->symptom_count = 0;
+	kith_log_sink(logger, count_floor_lines, &lines);
+	kith_log_sink_debug(logger, true);
+	old->name = "old";
+	old->proto_max = 3;
+	old->status = KITH_STATUS_FAILED;
+	run(2, false);
+	assert_int_equal(lines.begun, 0);
+	old->status = KITH_STATUS_ALIVE;
+	run(1, false);
+	assert_int_equal(lines.begun, 1);
+	run(100, false);
+	assert_int_equal(lines.ended, 0);
+	old->proto_max = KITH_PROTOCOL_MAX;
+	run(16, false);
+	assert_int_equal(lines.begun, 1);
+	assert_int_equal(lines.ended, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -93,6 +139,7 @@ int main(void)
 		TEST(members_take_turns_at_one_ping_a_minute),
 		TEST(a_repair_clears_all_in_about_a_minute),
 		TEST(a_congested_path_gets_no_ping),
+		TEST(an_old_member_is_logged_once_and_at_once),
 	};
 
 	return cmocka_run_group_tests_name("daemon/network_problems", tests, NULL, NULL);
