@@ -31,6 +31,8 @@ tests_unit_daemon_runtime_test_daemon_clock_LDADD = $(daemon_libs) $(CMOCKA_LIBS
 tests_unit_daemon_config_test_daemon_conf_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_net_test_daemon_listen_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_runtime_test_daemon_log_LDADD = $(daemon_test_ldadd)
+tests_unit_daemon_runtime_test_daemon_log_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=kith_clock_unix_ms,--wrap=kith_log_queue_new
 tests_unit_daemon_config_test_daemon_options_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_config_test_daemon_services_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_config_test_daemon_tags_LDADD = $(daemon_test_ldadd)

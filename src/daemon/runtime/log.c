@@ -4,11 +4,11 @@
 #include "base/date.h"
 #include "base/escape.h"
 #include "daemon/runtime/log_queue.h"
+#include "host/clock.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -36,7 +36,6 @@ struct kith_log {
 	enum kith_log_level level;
 	enum kith_log_format format; /* never AUTO */
 	bool verbose, sink_debug;
-	int64_t clock_unix_ms;
 	kith_log_sink_f sink;
 	void *sink_ctx; /* borrowed */
 	struct fold {
@@ -90,11 +89,6 @@ void kith_log_free(struct kith_log **log)
 	*log = NULL;
 }
 
-bool kith_log_flush(struct kith_log *log)
-{
-	return kith_log_queue_flush(log->queue);
-}
-
 uint64_t kith_log_dropped(const struct kith_log *log)
 {
 	return log->overflows + kith_log_queue_failures(log->queue);
@@ -125,21 +119,6 @@ void kith_log_sink_debug(struct kith_log *log, bool on)
 bool kith_log_wants(const struct kith_log *log, enum kith_log_level level)
 {
 	return log->verbose || log->sink_debug || level <= log->level;
-}
-
-void kith_log_clock(struct kith_log *log, int64_t unix_ms)
-{
-	log->clock_unix_ms = unix_ms;
-}
-
-static int64_t now_of(const struct kith_log *log)
-{
-	struct timespec t;
-
-	if (log->clock_unix_ms != 0)
-		return log->clock_unix_ms;
-	clock_gettime(CLOCK_REALTIME, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
 /* --- values ---------------------------------------------------------------------------------- */
@@ -382,7 +361,7 @@ void kith_log_write(struct kith_log *log, enum kith_log_id id, const struct kith
 		unfold_subject(log, id);
 	if (!kith_log_wants(log, events[id].level))
 		return;
-	unix_ms = now_of(log);
+	unix_ms = kith_clock_unix_ms();
 	kith_text_init(&p, plain, sizeof plain);
 	kith_text_str(&p, events[id].id);
 	append_fields(&p, fields, 0, false);

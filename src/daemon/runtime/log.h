@@ -62,8 +62,6 @@ typedef void (*kith_log_sink_f)(void *ctx, enum kith_log_level level, const char
 struct kith_log *kith_log_new(int fd, enum kith_log_level level, enum kith_log_format format);
 /* Waits up to a second for the lines that are not written yet. */
 void kith_log_free(struct kith_log **log);
-/* Waits likewise, and returns whether all are written. Never call it in the event loop. */
-bool kith_log_flush(struct kith_log *log);
 /* Returns the number of lines that were lost because the reader stalled or a write failed. */
 uint64_t kith_log_dropped(const struct kith_log *log);
 void kith_log_sink(struct kith_log *log, kith_log_sink_f sink, void *ctx);
@@ -74,8 +72,6 @@ void kith_log_set(struct kith_log *log, enum kith_log_level level, enum kith_log
 void kith_log_verbose(struct kith_log *log, bool on);
 /* Whether lines of `level` are written now: to spare making them. */
 bool kith_log_wants(const struct kith_log *log, enum kith_log_level level);
-/* The wall clock used for the times of lines; 0 = the system's. For tests. */
-void kith_log_clock(struct kith_log *log, int64_t unix_ms);
 
 void kith_log_write(struct kith_log *log, enum kith_log_id id, const struct kith_log_field *fields);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/runtime/log.h"
+#include "daemon/runtime/log_queue.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,9 +15,26 @@
 
 static int pipe_fds[2];
 static struct kith_log *log_;
+static struct kith_log_queue *queue; /* of log_ */
+static int64_t now_unix_ms;
 static char sunk[4096];
 
 static const int64_t start_unix_ms = 1795410782551; /* 2026-11-23T05:13:02.551Z */
+
+int64_t __wrap_kith_clock_unix_ms(void);
+struct kith_log_queue *__real_kith_log_queue_new(int fd);
+struct kith_log_queue *__wrap_kith_log_queue_new(int fd);
+
+int64_t __wrap_kith_clock_unix_ms(void)
+{
+	return now_unix_ms;
+}
+
+struct kith_log_queue *__wrap_kith_log_queue_new(int fd)
+{
+	queue = __real_kith_log_queue_new(fd);
+	return queue;
+}
 
 static int setup(void **state)
 {
@@ -24,7 +42,7 @@ static int setup(void **state)
 	assert_int_equal(pipe(pipe_fds), 0);
 	assert_int_equal(fcntl(pipe_fds[0], F_SETFL, O_NONBLOCK), 0);
 	log_ = kith_log_new(pipe_fds[1], KITH_LOG_INFO, KITH_LOG_TEXT);
-	kith_log_clock(log_, start_unix_ms);
+	now_unix_ms = start_unix_ms;
 	sunk[0] = '\0';
 	return log_ != NULL ? 0 : -1;
 }
@@ -43,7 +61,7 @@ static const char *written(void)
 	static char out[8192];
 	ssize_t n;
 
-	assert_true(kith_log_flush(log_));
+	assert_true(kith_log_queue_flush(queue));
 	n = read(pipe_fds[0], out, sizeof out - 1);
 	out[n > 0 ? n : 0] = '\0';
 	return out;
@@ -131,7 +149,7 @@ static void a_stalled_reader_costs_counted_lines(void **state)
 		continue;
 	suspect("first", "x");
 	lines++;
-	assert_false(kith_log_flush(log_));
+	assert_false(kith_log_queue_flush(queue));
 	while (kith_log_dropped(log_) < 100) {
 		snprintf(name, sizeof name, "%0190llu", (unsigned long long)lines++);
 		suspect(name, "x");
@@ -204,10 +222,10 @@ static void repeats_are_folded(void **state)
 	suspect("a", "c");
 	assert_string_equal(written(), "2026-11-23T05:13:02.551Z warn  member.suspect node=a "
 				       "addr=10.0.0.5:5484 by=c count=-1 suppressed=42\n");
-	kith_log_clock(log_, start_unix_ms + 59999);
+	now_unix_ms = start_unix_ms + 59999;
 	suspect("a", "c");
 	assert_string_equal(written(), "");
-	kith_log_clock(log_, start_unix_ms + 60000);
+	now_unix_ms = start_unix_ms + 60000;
 	suspect("a", "c");
 	assert_non_null(strstr(written(), "by=c count=-1 suppressed=1\n"));
 }
