@@ -50,7 +50,7 @@ int kith_agent_register(struct kith_agent *a, const struct kith_agent_service *s
 	int error = kith_texts_encode(service->addrs, addrs, &def.addrs.len);
 
 	if (service->addrs == NULL || service->addrs[0] == NULL)
-		def.addrs.len = 0; /* older members list no address for an empty array */
+		def.addrs.len = 0; /* an empty array would only lengthen the record */
 	if (error == 0)
 		error = kith_ports_encode(service->ports, ports, &def.ports.len);
 	if (error == 0)

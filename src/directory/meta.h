@@ -3,7 +3,7 @@
  * directory/meta.h: the fields of a service that travel in its meta.
  *
  * The service record has a fixed set of fields. Any further one is a pair whose key starts with
- * kith-, because older daemons store and relay the meta unchanged.
+ * kith-, because every daemon stores and relays the meta unchanged.
  */
 #ifndef KITH_DIRECTORY_META_H
 #define KITH_DIRECTORY_META_H

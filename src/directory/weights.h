@@ -2,7 +2,7 @@
 /*
  * directory/weights.h: an instance's separate weight while its health is warning.
  *
- * The owner publishes the weight in effect, so every reader obeys it, older ones too. A pair
+ * The owner publishes the weight in effect, so every reader obeys it. A pair
  * in the meta holds both weights: kith-weights=PASSING,WARNING.
  */
 #ifndef KITH_DIRECTORY_WEIGHTS_H

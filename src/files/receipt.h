@@ -24,7 +24,7 @@ enum kith_receipt_line {
 enum kith_holder {
 	KITH_HOLDER_NONE,
 	KITH_HOLDER_EMBEDDED,
-	KITH_HOLDER_OTHER /* kithd, a libkith up to 1.1.0, or unknown for lack of access */
+	KITH_HOLDER_OTHER /* kithd, or unknown for lack of access */
 };
 
 /* Returns the CRC-32 of the file's value for a line. */

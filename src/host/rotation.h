@@ -3,8 +3,8 @@
  * host/rotation.h: stores rotated cluster keys, in the saver's thread.
  *
  * The snapshot comes first, because it holds the revocations. The state file `rotation` then
- * commits the step. The identity file follows if it is writable, so that an older kith can start
- * from it.
+ * commits the step. The identity file follows if it is writable, so that it loses the former key,
+ * and the member can start from it if the state file is lost.
  */
 #ifndef KITH_HOST_ROTATION_H
 #define KITH_HOST_ROTATION_H

@@ -175,7 +175,7 @@ static int read_secret(const struct kith_conf *c, enum kith_option_id option, ch
 		return kith_file_exit_code(result);
 	wrong = kith_secret_line(text, len, &secret);
 	if (wrong != NULL && strcspn(text, "\r\n") > 0) {
-		/* Earlier releases started with such a file, and used a few guessable bytes of it. */
+		/* kithd still starts, but a few guessable bytes of the file must not become the key. */
 		kith_conf_blame(c, option, 0, hints, "warning: no client can authenticate: %s: %s", path,
 				wrong);
 		make_random_secret(out);

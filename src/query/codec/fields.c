@@ -27,7 +27,7 @@ static bool is_given_kind(struct kith_field_source source, enum kith_field_id id
 	return kith_fields[id].place == KITH_PLACE_KIND && is_given(source, id);
 }
 
-/* Releases without gRPC accepted a method and headers with every kind, and that stays valid. */
+/* Configurations and stored services may have a method and headers with any kind but gRPC. */
 static bool suits_all_kinds(struct kith_field_source source, enum kith_field_id id)
 {
 	if (id == KITH_FIELD_CHECK_METHOD || id == KITH_FIELD_CHECK_HEADER)

@@ -11,7 +11,7 @@
 #include <kith/types.h>
 #include <stdbool.h>
 
-/* Earlier releases keep a name with this prefix from their handlers, and answer it as empty. */
+/* No handler gets a name with this prefix. */
 #define KITH_SUMMARY_QUERY "_serf_kith-status"
 
 enum kith_summary_field {
