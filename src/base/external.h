@@ -5,7 +5,7 @@
 
 #include <kith/types.h>
 
-/* The mark is a pair in the service's meta, so older daemons store and relay it. */
+/* The mark is a pair in the service's meta, so every member stores and relays it. */
 #define KITH_EXTERNAL_KEY "kith-external"
 #define KITH_EXTERNAL_VALUE "true"
 

@@ -2,8 +2,8 @@
 /*
  * base/refusals.h: the refusals that pass without any change by the client.
  *
- * kithd names the cause in the key "temporary". Releases up to 1.2.0 lack that key, and their
- * clients search the refusal for the words below, so those words must not change.
+ * kithd names the cause in the key "temporary". Some refusals lack that key, such as that of a
+ * handshake. Clients then search the refusal for the words below, so those words must not change.
  */
 #ifndef KITH_BASE_REFUSALS_H
 #define KITH_BASE_REFUSALS_H
@@ -13,7 +13,7 @@
 #define KITH_REFUSAL_LIMIT "kithd has reached its limit of"
 #define KITH_REFUSAL_TOO_FAST "applications have made too many changes"
 
-/* Columns: name, value of "temporary", words of a kithd without the key. The first match counts. */
+/* Columns: name, value of "temporary", words of a refusal without it. The first match counts. */
 #define KITH_TEMPORARY_CAUSES(X)                                                                   \
 	X(STOPPING, "stopping", "this host is leaving the cluster")                                \
 	X(NOT_READY, "not_ready", "to wait for it: kith wait ready")                               \

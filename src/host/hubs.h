@@ -9,7 +9,7 @@
  *   that member may reach no other hub.
  *
  * The saver's thread writes the state file `hubs`, which commits each change. The identity file
- * follows if it is writable, so that an older kith can start from it.
+ * follows if it is writable, so that the member can start from it if the state file is lost.
  */
 #ifndef KITH_HOST_HUBS_H
 #define KITH_HOST_HUBS_H
