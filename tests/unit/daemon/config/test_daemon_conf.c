@@ -175,7 +175,7 @@ static void settings_that_contradict(void **state)
 					"timing.probe-interval (2s)\n");
 }
 
-static void forgetting_after_over_three_days_is_a_warning(void **state)
+static void a_long_forget_after_is_a_warning(void **state)
 {
 	(void)state;
 	tmpdir_write(&dir, "kith.conf", "[timing]\nforget-after = 3d\n");
@@ -247,7 +247,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_command_line_wins, setup, teardown),
 		cmocka_unit_test_setup_teardown(all_mistakes_at_once, setup, teardown),
 		cmocka_unit_test_setup_teardown(settings_that_contradict, setup, teardown),
-		cmocka_unit_test_setup_teardown(forgetting_after_over_three_days_is_a_warning, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_long_forget_after_is_a_warning, setup, teardown),
 		cmocka_unit_test_setup_teardown(too_many_values, setup, teardown),
 		cmocka_unit_test_setup_teardown(files_that_cannot_be_read, setup, teardown),
 		cmocka_unit_test_setup_teardown(printed_with_origins, setup, teardown),
