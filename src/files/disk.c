@@ -19,6 +19,7 @@ enum { PATH_ROOM = 1100, SECRET_MODE = S_IRUSR | S_IWUSR, ATTEMPTS = 3 };
 
 #define TEMPORARY ".tmp"
 #define UNIQUE ".XXXXXX"
+#define NO_GROUP ((gid_t)-1)
 
 enum kith_file_result kith_file_result_of(int error)
 {
@@ -385,7 +386,30 @@ static int move_into_place(const char *temporary, const char *path, unsigned fla
 	return 0;
 }
 
-static int replace(const char *path, unsigned flags, const void *data, size_t len)
+bool kith_file_is_public(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IRWXO) != 0;
+}
+
+/* Some file systems accept a mode and ignore it, so the result comes from a second look. */
+bool kith_file_make_private(int fd)
+{
+	return !kith_file_is_public(fd) || (fchmod(fd, SECRET_MODE) == 0 && !kith_file_is_public(fd));
+}
+
+/* A user namespace may lack the group, which is EINVAL. */
+static int set_access(int fd, gid_t group)
+{
+	const bool is_shared = group != NO_GROUP && fchown(fd, (uid_t)-1, group) == 0;
+
+	if (group != NO_GROUP && !is_shared && errno != EINVAL && error_of_chmod(-1) != 0)
+		return errno;
+	return error_of_chmod(fchmod(fd, SECRET_MODE | (is_shared ? S_IRGRP : 0)));
+}
+
+static int replace(const char *path, unsigned flags, gid_t group, const void *data, size_t len)
 {
 	char temporary[PATH_ROOM];
 	int error, fd;
@@ -394,7 +418,7 @@ static int replace(const char *path, unsigned flags, const void *data, size_t le
 	fd = open_temporary(path, temporary);
 	if (fd < 0)
 		return errno;
-	error = error_of_chmod(fchmod(fd, flags & KITH_FILE_PUBLIC ? 0644 : SECRET_MODE));
+	error = set_access(fd, group);
 	if (error == 0 && (flags & KITH_FILE_IN_PLACE)) {
 		disable_copy_on_write(fd);
 		error = write_in_place(fd, data, len);
@@ -412,7 +436,13 @@ static int replace(const char *path, unsigned flags, const void *data, size_t le
 enum kith_file_result kith_file_write(const char *path, unsigned flags, const void *data, size_t len,
 				      struct kith_report *r)
 {
-	const int error = replace(path, flags, data, len);
+	return kith_file_write_for_group(path, flags, NO_GROUP, data, len, r);
+}
+
+enum kith_file_result kith_file_write_for_group(const char *path, unsigned flags, gid_t group,
+						const void *data, size_t len, struct kith_report *r)
+{
+	const int error = replace(path, flags, group, data, len);
 	enum kith_file_result result;
 
 	if (error == 0)

@@ -29,8 +29,7 @@ enum kith_file_result {
 enum kith_file_flag {
 	KITH_FILE_SECRET = 1 << 0, /* reading: refused when other users may read or write it */
 	KITH_FILE_NEW = 1 << 1,    /* writing: KITH_FILE_EXISTS if it is there already */
-	KITH_FILE_PUBLIC = 1 << 2, /* writing: mode 0644 */
-	KITH_FILE_IN_PLACE = 1 << 3 /* writing: prepares kith_file_overwrite(); both may add blank lines */
+	KITH_FILE_IN_PLACE = 1 << 2 /* writing: prepares kith_file_overwrite(); both may add blank lines */
 };
 
 enum { KITH_FILE_SIZE_MAX = 64 * 1024 }; /* larger ones are not ours */
@@ -48,6 +47,14 @@ KITH_MUST_USE enum kith_file_result kith_file_read_long(const char *path, size_t
 KITH_MUST_USE enum kith_file_result kith_file_write(const char *path, unsigned flags,
 						    const void *data, size_t len,
 						    struct kith_report *r);
+/* kith_file_write() with this group and mode 0640, or with mode 0600 if the file cannot have the group. */
+KITH_MUST_USE enum kith_file_result kith_file_write_for_group(const char *path, unsigned flags,
+							      gid_t group, const void *data,
+							      size_t len, struct kith_report *r);
+/* Returns whether the open file is a regular one that every user may read or write. */
+bool kith_file_is_public(int fd);
+/* Leaves such a file to its owner alone. Returns false if it stays public, as on FAT. */
+KITH_MUST_USE bool kith_file_make_private(int fd);
 /* Writes durably into the blocks that the file has, which needs no free space unless the file system
  * insists on copying them. A failure or a power cut can tear the file, so the caller needs a second
  * copy. */

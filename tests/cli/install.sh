@@ -26,7 +26,7 @@ for file in prod.authority web-1/identity web-1/epoch web-1/epoch.old web-1/clus
 	check "$file is for its owner only" mode_is 600 "$file"
 done
 check "so is the state directory" mode_is 700 web-1
-check "kith.conf is for all to read" mode_is 644 web-1.conf/kith.conf
+check "other users cannot read kith.conf" sh -c "stat -c %a web-1.conf/kith.conf | grep -x '6[04]0'"
 check "the authority's file has the seeds" sh -c \
 	"grep -qx 'seed = 10.0.0.1:5484' prod.authority && grep -qx 'seed = seed.example.org' prod.authority"
 check "the first member needs none" sh -c "! grep -q seed web-1/cluster.join"

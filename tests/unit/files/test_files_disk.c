@@ -72,11 +72,11 @@ static void modes_ignore_the_umask(void **state)
 	(void)state;
 	assert_int_equal(kith_file_make_parents(tmpdir_file(&dir, "d/e")), 0);
 	assert_int_equal(kith_file_write(tmpdir_file(&dir, "a"), 0, "", 0, &report), KITH_FILE_OK);
-	assert_int_equal(kith_file_write(tmpdir_file(&dir, "b"), KITH_FILE_PUBLIC, "", 0, &report),
+	assert_int_equal(kith_file_write_for_group(tmpdir_file(&dir, "b"), 0, getegid(), "", 0, &report),
 			 KITH_FILE_OK);
 	umask(mask);
 	assert_int_equal(mode_of("a"), 0600);
-	assert_int_equal(mode_of("b"), 0644);
+	assert_int_equal(mode_of("b"), 0640);
 	assert_int_equal(kith_file_make_directory(tmpdir_file(&dir, "d"), 0700), 0);
 	assert_int_equal(mode_of("d"), 0755);
 	assert_int_equal(rmdir(dir.file), 0);
