@@ -56,7 +56,11 @@ install_build() {
 }
 
 launch() { new_host "$1" image && ln "$work/clock" "$work/$1/clock" && boot "$1" "$2" /lib/systemd/systemd; }
-new_ticket() { (umask 077 && kith_at ops-1 ticket --ttl 7d -a web.pool >"$work/image/etc/kith/ticket.join"); }
+# A provisioning tool leaves the ticket public, and with the owner that it had.
+new_ticket() {
+	kith_at ops-1 ticket --ttl 7d -a web.pool >"$work/ticket.join" &&
+		install -m 644 -o 4001 "$work/ticket.join" "$work/image/etc/kith/ticket.join"
+}
 field() { grep -o "\"$1\": *[^,}]*" | head -n 1; }
 is_renewed() { kith_at ops-1 --json why "$1" | field issuer | grep -F "$pool"; }
 is_whole() {
@@ -113,6 +117,7 @@ printf '[service.web]\nport = 80\n' >"$work/image/etc/kith/kith.conf"
 need "the image gets a ticket" new_ticket
 launch web-0 10
 need "web-0 joins at its first start" until_true is_renewed web-0
+check "the boot has made the ticket private" test "$(stat -c %a "$work/web-0/etc/kith/ticket.join")" = 600
 identity=$(kith_at ops-1 --json why web-0 | field id)
 
 for month in $(seq 25); do

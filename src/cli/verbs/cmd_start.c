@@ -8,6 +8,7 @@
 #include "files/seed.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -108,6 +109,24 @@ static void notify(struct kith_cli *c, const char *path, const char *ignored, co
 	memset(&c->failure, 0, sizeof(c->failure));
 }
 
+/* The file stays on the host, and provisioning tools write it with mode 0644. The watcher comes here every
+ * few seconds, so only the start reports a failure. */
+static void protect(struct kith_cli *c, const char *file, bool is_running)
+{
+	const int fd = strcmp(file, "-") != 0 ? open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+
+	if (fd < 0)
+		return;
+	if (kith_file_is_public(fd) && kith_file_make_private(fd))
+		fprintf(c->err, "kith: every user could read %s, so it is private now\n", file);
+	else if (kith_file_is_public(fd) && !is_running)
+		fprintf(c->err,
+			"kith: warning: every user can read %s, and kith cannot change its mode; "
+			"provide it with mode 0600\n",
+			file);
+	close(fd);
+}
+
 /* A member goes on with its installed file if the offered one is of no use. A copy must not. */
 static enum kith_exit offer(struct kith_cli *c, const struct kith_args *a, struct kith_install *in,
 			    bool is_running, struct notice *last)
@@ -123,6 +142,7 @@ static enum kith_exit offer(struct kith_cli *c, const struct kith_args *a, struc
 
 	if (is_member && strcmp(file, "-") != 0 && access(file, F_OK) != 0 && errno == ENOENT)
 		return KITH_EXIT_YES;
+	protect(c, file, is_running);
 	got = kith_join_read(c, file, &f);
 	if (got == KITH_EXIT_YES)
 		got = kith_install_file(in, c, &f, &e);
