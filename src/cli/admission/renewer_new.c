@@ -21,7 +21,7 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_authority_file
 	(void)kith_authority_print(f, text);
 	kith_authority_id(id, scope->key);
 	kith_hex_write(id, sizeof(id), id_text);
-	kith_admit_protect_output();
+	kith_admit_protect_output(c);
 	if (c->json) {
 		kith_answer_init(&an, true);
 		kith_answer_text(&an, "id", id_text);

@@ -199,7 +199,7 @@ static enum kith_exit make(struct kith_cli *c)
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	kith_admit_protect_output();
+	kith_admit_protect_output(c);
 	kith_key_write(key, text);
 	kith_key_id(key, id);
 	kith_wipe(key, sizeof(key));

@@ -134,7 +134,7 @@ static enum kith_exit print(struct kith_cli *c, const struct kith_vouching *v, c
 	text[len] = '\0';
 	kith_authority_id(id, v->key);
 	kith_hex_write(id, sizeof(id), id_text);
-	kith_admit_protect_output();
+	kith_admit_protect_output(c);
 	if (c->json) {
 		kith_answer_init(&an, true);
 		kith_answer_text(&an, "ticket", id_text);

@@ -105,13 +105,18 @@ const char *kith_admit_date(uint32_t unix_s, char date[KITH_DATE_TEXT])
 	return kith_date_format(unix_s * INT64_C(1000), KITH_DATE_DAY, date);
 }
 
-void kith_admit_protect_output(void)
+/* Under sudo the file belongs to the caller, and it may hold earlier output. A group keeps its access only
+ * to a file that somebody has closed to other users, and that is not the command's own empty one. */
+void kith_admit_protect_output(struct kith_cli *c)
 {
 	struct stat st;
 
 	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == geteuid() &&
-	    st.st_size == 0 && fchmod(STDOUT_FILENO, 0600) != 0)
-		return; /* a file system without modes; the words say that it is a secret */
+	    st.st_size == 0)
+		(void)fchmod(STDOUT_FILENO, 0600);
+	if (!kith_file_make_private(STDOUT_FILENO))
+		fputs("kith: warning: every user can read the secret in the output file, and kith cannot change "
+		      "the file's mode; move it to a private place\n", c->err);
 }
 
 static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
@@ -151,7 +156,7 @@ enum kith_exit kith_admit_print(struct kith_cli *c, const struct kith_admit *m, 
 	char date[KITH_DATE_TEXT];
 	enum kith_exit got;
 
-	kith_admit_protect_output();
+	kith_admit_protect_output(c);
 	got = print(c, m, f, not_after, widened);
 	kith_cli_say(c, "%s is admitted to %s until %s", f->name, f->cluster, kith_admit_date(not_after, date));
 	if (strcmp(m->services, "*") == 0 && !m->is_renewal)

@@ -19,8 +19,8 @@ enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room
 enum { KITH_DATE_TEXT = 16 };
 /* Returns `date`, which holds the day in UTC. */
 const char *kith_admit_date(uint32_t unix_s, char date[KITH_DATE_TEXT]);
-/* What lands in a file is a secret; the shell made that file with its umask. */
-void kith_admit_protect_output(void);
+/* Makes standard output private before a secret is printed, if it is a regular file. */
+void kith_admit_protect_output(struct kith_cli *c);
 /* Adds what --seed said; each must be an address literal or a host name. Shared with init. */
 enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 				struct kith_authority_file *f);
