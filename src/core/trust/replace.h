@@ -16,7 +16,8 @@
 void kith_replace_claim(const struct kith_node *n, const struct kith_cert_fact *cert,
 			struct kith_issuer_claim *claim);
 /* Returns whether a valid certificate may be that of the member with this claim. held is the
- * member's present certificate, or NULL. A record from a snapshot of 1.0.0 claims nothing, and so allows all. */
+ * member's present certificate, or NULL. A record from a snapshot of 1.0.0 claims nothing, and so
+ * allows all. */
 bool kith_replace_is_allowed(const struct kith_node *n, const struct kith_cert_fact *cert,
 			     const struct kith_issuer_claim *claim,
 			     const struct kith_cert_fact *held);
