@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/check.h"
 #include "base/text.h"
 #include <string.h>
@@ -191,18 +192,13 @@ const char *kith_addr_print(const struct kith_addr *a, char *buf, size_t size)
 /* A decimal number without leading zeros (they mean octal to some) of at most `max`. */
 static bool scan_decimal(const char **p, unsigned max, unsigned *value)
 {
-	const char *s = *p;
-	unsigned v = 0;
+	uint64_t number = 0;
+	const size_t len = kith_decimal_scan(*p, SIZE_MAX, max, &number);
 
-	if (*s < '0' || *s > '9' || (s[0] == '0' && s[1] >= '0' && s[1] <= '9'))
+	if (len == 0 || (len > 1 && **p == '0'))
 		return false;
-	for (; *s >= '0' && *s <= '9'; s++) {
-		v = v * 10 + (unsigned)(*s - '0');
-		if (v > max)
-			return false;
-	}
-	*p = s;
-	*value = v;
+	*p += len;
+	*value = (unsigned)number;
 	return true;
 }
 
@@ -226,16 +222,8 @@ static bool scan_group(const char **p, uint8_t *ip)
 	unsigned v = 0;
 	int digits = 0;
 
-	for (; digits <= 4; digits++, (*p)++) {
-		char c = **p;
-
-		if (c >= '0' && c <= '9')
-			v = v << 4 | (unsigned)(c - '0');
-		else if ((c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F'))
-			v = v << 4 | (unsigned)((c | 0x20) - 'a' + 10);
-		else
-			break;
-	}
+	for (; digits <= 4 && kith_hex_digit(**p) >= 0; digits++, (*p)++)
+		v = v << 4 | (unsigned)kith_hex_digit(**p);
 	ip[0] = (uint8_t)(v >> 8);
 	ip[1] = (uint8_t)v;
 	return digits >= 1 && digits <= 4;
@@ -244,7 +232,7 @@ static bool scan_group(const char **p, uint8_t *ip)
 /* An IPv4 address may stand for the last two groups. */
 static bool is_dotted(const char *p)
 {
-	while (*p >= '0' && *p <= '9')
+	while (kith_is_digit(*p))
 		p++;
 	return *p == '.';
 }

@@ -45,13 +45,6 @@ uint32_t kith_crc32(const void *p, size_t len)
 	return ~crc;
 }
 
-/* Keys may be secret: no copy stays on the stack. */
-static void wipe(volatile uint8_t *p, size_t len)
-{
-	while (len--)
-		*p++ = 0;
-}
-
 void kith_key_write(const uint8_t key[KITH_KEY_LEN], char *out)
 {
 	uint8_t raw[KEY_AND_CRC];
@@ -59,7 +52,7 @@ void kith_key_write(const uint8_t key[KITH_KEY_LEN], char *out)
 	memcpy(raw, key, KITH_KEY_LEN);
 	kith_put_u32(raw + KITH_KEY_LEN, kith_crc32(key, KITH_KEY_LEN));
 	kith_base64_write(raw, sizeof(raw), out);
-	wipe(raw, sizeof(raw));
+	explicit_bzero(raw, sizeof(raw));
 }
 
 int kith_key_read(const char *text, uint8_t key[KITH_KEY_LEN])
@@ -73,6 +66,6 @@ int kith_key_read(const char *text, uint8_t key[KITH_KEY_LEN])
 		memcpy(key, raw, KITH_KEY_LEN);
 		rc = 0;
 	}
-	wipe(raw, sizeof(raw));
+	explicit_bzero(raw, sizeof(raw));
 	return rc;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/date.h"
 
+#include "base/ascii.h"
 #include "base/check.h"
 
 #include <string.h>
@@ -56,11 +57,6 @@ char *kith_date_format(int64_t unix_ms, enum kith_date_form form, char *out)
 	return out;
 }
 
-static bool is_digit(char c)
-{
-	return c >= '0' && c <= '9';
-}
-
 /* Consumes the next character if it is one of `any`. */
 static bool consume(const char **text, const char *any)
 {
@@ -71,13 +67,14 @@ static bool consume(const char **text, const char *any)
 }
 
 /* Consumes one to `width` digits. Returns false if there is none, or their value is above max. */
-static bool read_number(const char **text, int width, int max, int *value)
+static bool read_number(const char **text, size_t width, unsigned max, int *value)
 {
-	if (!is_digit(**text))
-		return false;
-	for (*value = 0; width > 0 && is_digit(**text); width--)
-		*value = *value * 10 + *(*text)++ - '0';
-	return *value <= max;
+	uint64_t number = 0;
+	const size_t len = kith_decimal_scan(*text, width, max, &number);
+
+	*text += len;
+	*value = (int)number;
+	return len > 0;
 }
 
 static bool read_day(const char **text, int64_t *days)
@@ -107,7 +104,7 @@ static bool read_time(const char **text, int64_t *ms)
 	*ms += second * INT64_C(1000);
 	if (!consume(text, "."))
 		return true;
-	for (int64_t unit_ms = 100; is_digit(**text); unit_ms /= 10)
+	for (int64_t unit_ms = 100; kith_is_digit(**text); unit_ms /= 10)
 		*ms += (*(*text)++ - '0') * unit_ms;
 	return (*text)[-1] != '.';
 }
@@ -140,7 +137,7 @@ bool kith_date_parse(const char *text, int64_t *unix_ms)
 	text += strspn(text, " \t");
 	if (!read_day(&text, &days))
 		return false;
-	if (*text != '\0' && is_digit(text[1]) && consume(&text, "Tt ") && !read_time(&text, &ms))
+	if (*text != '\0' && kith_is_digit(text[1]) && consume(&text, "Tt ") && !read_time(&text, &ms))
 		return false;
 	if (!read_zone(text, &offset_ms))
 		return false;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/duration.h"
+#include "base/ascii.h"
 
 enum { FRACTION_SCALE_MAX = 1000000 };
 
@@ -13,7 +14,7 @@ static const struct unit {
 
 static bool is_digit(struct kith_bytes text, size_t at)
 {
-	return at < text.len && text.p[at] >= '0' && text.p[at] <= '9';
+	return at < text.len && kith_is_digit(text.p[at]);
 }
 
 /* A unit ends at the next number. Returns NULL for an unknown one. */

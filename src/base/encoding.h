@@ -9,7 +9,7 @@
 #define KITH_UTF16_MESSAGE "the file is encoded as UTF-16; save it as UTF-8"
 
 /* Returns the length of a leading UTF-8 byte order mark, or 0. */
-static inline size_t kith_bom_length(const char *text, size_t len)
+static inline size_t kith_bom_length(const void *text, size_t len)
 {
 	return len >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/external.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 
 #include <string.h>
 
@@ -27,11 +28,8 @@ struct kith_mid kith_external_owner(struct kith_bytes address, uint16_t port)
 	char room[KITH_ADDR_TEXT_MAX];
 
 	address = canonical(address, room);
-	for (size_t i = 0; i < address.len; i++) {
-		const uint8_t c = address.p[i];
-
-		hash = (hash ^ (uint8_t)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c)) * 0x100000001b3;
-	}
+	for (size_t i = 0; i < address.len; i++)
+		hash = (hash ^ kith_ascii_lower(address.p[i])) * 0x100000001b3;
 	for (size_t i = 0; i < sizeof(hash); i++)
 		owner.b[2 + i] = (uint8_t)(hash >> 8 * i);
 	return owner;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/subnet.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include <string.h>
 
 static bool bit_at(const uint8_t *ip, size_t i)
@@ -12,23 +13,24 @@ bool kith_subnet_read(struct kith_subnet *n, const char *text)
 {
 	const size_t len = strcspn(text, "/");
 	char host[KITH_ADDR_TEXT_MAX] = "";
-	size_t width, bits = 0;
+	uint64_t bits;
+	size_t width;
 
 	if (text[len] != '/' || len >= sizeof(host))
 		return false;
 	memcpy(host, text, len);
 	text += len + 1;
-	if (kith_addr_scan(host, 0, &n->addr) != 0 || n->addr.port != 0 || text[0] == '\0' ||
+	if (kith_addr_scan(host, 0, &n->addr) != 0 || n->addr.port != 0 ||
 	    (text[0] == '0' && text[1] != '\0'))
 		return false;
 	width = n->addr.family == 4 ? 32 : 128;
-	for (; *text >= '0' && *text <= '9' && bits <= width; text++)
-		bits = 10 * bits + (size_t)(*text - '0');
-	for (size_t i = bits; i < width; i++)
+	if (!kith_decimal_parse(kith_bytes_of(text), width, &bits))
+		return false;
+	for (size_t i = (size_t)bits; i < width; i++)
 		if (bit_at(n->addr.ip, i))
 			return false;
 	n->bits = (uint8_t)bits;
-	return *text == '\0' && bits <= width;
+	return true;
 }
 
 unsigned kith_subnet_common_bits(const uint8_t a[16], const uint8_t b[16])

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/text.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/check.h"
 #include <string.h>
 
@@ -108,26 +109,15 @@ void kith_hex_write(const void *p, size_t len, char *out)
 	*out = '\0';
 }
 
-static int hex_value(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 int kith_hex_read(const char *text, uint8_t *out, size_t len)
 {
 	if (strlen(text) != 2 * len)
 		return KITH_EMALFORMED;
 	for (size_t i = 0; i < 2 * len; i++)
-		if (hex_value(text[i]) < 0)
+		if (kith_hex_digit(text[i]) < 0)
 			return KITH_EMALFORMED;
 	for (size_t i = 0; i < len; i++)
-		out[i] = (uint8_t)(hex_value(text[2 * i]) << 4 | hex_value(text[2 * i + 1]));
+		out[i] = (uint8_t)(kith_hex_digit(text[2 * i]) << 4 | kith_hex_digit(text[2 * i + 1]));
 	return 0;
 }
 

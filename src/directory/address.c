@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "directory/address.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/cur.h"
 #include "base/text.h"
@@ -170,18 +171,15 @@ struct kith_bytes kith_address_host(struct kith_bytes text)
 
 bool kith_tagged_read(struct kith_bytes key, struct kith_bytes value, struct kith_tagged *out)
 {
-	const uint8_t *digits = value.p;
-	uint32_t port = 0;
+	uint64_t port = 0;
 	size_t digit_count;
 
 	if (!take_prefix(&key, kith_meta_fields[KITH_META_TAGGED].key) || value.len == 0)
 		return false;
-	digit_count = take_span(&value, DIGITS);
-	for (size_t i = 0; i < digit_count && port <= UINT16_MAX; i++)
-		port = port * 10 + (uint32_t)(digits[i] - '0');
+	digit_count = kith_decimal_scan(value.p, value.len, UINT16_MAX, &port);
+	value = (struct kith_bytes){value.p + digit_count, value.len - digit_count};
 	out->is_own = take_prefix(&value, " own ");
-	if (digit_count == 0 || port > UINT16_MAX ||
-	    (!out->is_own && !take_prefix(&value, " external ")))
+	if (digit_count == 0 || (!out->is_own && !take_prefix(&value, " external ")))
 		return false;
 	out->name = key;
 	out->address = value;

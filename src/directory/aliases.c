@@ -2,12 +2,11 @@
 #include "directory/aliases.h"
 
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "directory/directory_in.h"
-
-#include <ctype.h>
 
 enum { INDEXED = 1 << KITH_SIEVES_MAX, FIXED_ALIASES = 3 };
 
@@ -63,7 +62,7 @@ static uint64_t digest_of_text(struct kith_bytes text)
 	if (addr.family != 0)
 		return digest_of_addr(addr);
 	for (; len < text.len && len < sizeof(lower); len++)
-		lower[len] = (uint8_t)tolower(text.p[len]);
+		lower[len] = kith_ascii_lower(text.p[len]);
 	return kith_digest_bytes(0, (struct kith_bytes){lower, len});
 }
 

@@ -1,19 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 #include "directory/directory_in.h"
+#include "base/ascii.h"
 #include "base/mem.h"
-
-static int fold(uint8_t c)
-{
-	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
-}
 
 int kith_fold_compare(struct kith_bytes a, struct kith_bytes b)
 {
 	const size_t len = a.len < b.len ? a.len : b.len;
 
 	for (size_t i = 0; i < len; i++)
-		if (a.p[i] != b.p[i] && fold(a.p[i]) != fold(b.p[i]))
-			return fold(a.p[i]) - fold(b.p[i]);
+		if (a.p[i] != b.p[i] && kith_ascii_lower(a.p[i]) != kith_ascii_lower(b.p[i]))
+			return kith_ascii_lower(a.p[i]) - kith_ascii_lower(b.p[i]);
 	return (a.len > b.len) - (a.len < b.len);
 }
 

@@ -1,34 +1,20 @@
 /* SPDX-License-Identifier: ISC */
 #include "directory/weights.h"
+#include "base/ascii.h"
 #include "base/text.h"
 #include "directory/meta.h"
 
-static bool scan(struct kith_bytes text, size_t *at, uint16_t *out)
-{
-	const size_t start = *at;
-	uint32_t v = 0;
-
-	while (*at < text.len && text.p[*at] >= '0' && text.p[*at] <= '9' && v <= UINT16_MAX)
-		v = 10 * v + (uint32_t)(text.p[(*at)++] - '0');
-	*out = (uint16_t)v;
-	return *at > start && v <= UINT16_MAX;
-}
-
-static bool parse(struct kith_bytes text, struct kith_weights *out)
-{
-	size_t at = 0;
-
-	if (!scan(text, &at, &out->passing) || at == text.len || text.p[at] != ',')
-		return false;
-	at++;
-	return scan(text, &at, &out->warning) && at == text.len;
-}
-
 struct kith_weights kith_weights_of(struct kith_bytes meta, struct kith_weights fallback)
 {
-	struct kith_weights weights;
+	const struct kith_bytes text = kith_meta_get(meta, KITH_META_WEIGHTS);
+	uint64_t passing = 0, warning;
+	const size_t comma = kith_decimal_scan(text.p, text.len, UINT16_MAX, &passing);
 
-	return parse(kith_meta_get(meta, KITH_META_WEIGHTS), &weights) ? weights : fallback;
+	if (comma == 0 || comma == text.len || text.p[comma] != ',' ||
+	    !kith_decimal_parse((struct kith_bytes){text.p + comma + 1, text.len - comma - 1},
+				UINT16_MAX, &warning))
+		return fallback;
+	return (struct kith_weights){.passing = (uint16_t)passing, .warning = (uint16_t)warning};
 }
 
 void kith_weights_print(struct kith_weights weights, char out[KITH_WEIGHTS_TEXT_SIZE])

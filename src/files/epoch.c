@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/epoch.h"
+#include "base/ascii.h"
 #include "base/crc.h"
 #include "base/cur.h"
 #include "files/fields.h"
@@ -34,13 +35,10 @@ static const char *take_mid(void *place, const char *value, bool continued)
 static const char *take_epoch(void *place, const char *value, bool continued)
 {
 	uint32_t *epoch = place;
-	uint64_t v = 0;
-	size_t len = strspn(value, "0123456789");
+	uint64_t v;
 
 	(void)continued;
-	for (size_t i = 0; i < len && i < 11; i++)
-		v = 10 * v + (uint64_t)(value[i] - '0');
-	if (len == 0 || len > 10 || value[len] != '\0' || v > UINT32_MAX)
+	if (strlen(value) > 10 || !kith_decimal_parse(kith_bytes_of(value), UINT32_MAX, &v))
 		return "not a number below 2^32";
 	*epoch = (uint32_t)v;
 	return NULL;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/seed.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include <string.h>
 
 /* RFC 1123 labels, the underscore of service names too. All digits and dots is a mistyped
@@ -31,14 +32,9 @@ static bool is_host_name(const char *s, size_t len)
 
 static bool scan_port(const char *s, uint16_t *port)
 {
-	uint32_t v = 0;
-	size_t len = strspn(s, "0123456789");
+	uint64_t v;
 
-	if (len == 0 || len > 5 || s[len] != '\0')
-		return false;
-	for (size_t i = 0; i < len; i++)
-		v = 10 * v + (uint32_t)(s[i] - '0');
-	if (v == 0 || v > UINT16_MAX)
+	if (strlen(s) > 5 || !kith_decimal_parse(kith_bytes_of(s), UINT16_MAX, &v) || v == 0)
 		return false;
 	*port = (uint16_t)v;
 	return true;

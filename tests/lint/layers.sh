@@ -80,8 +80,7 @@ headers_of() {
 	pure="assert.h inttypes.h limits.h stdalign.h stdarg.h stdbool.h stddef.h stdint.h stdlib.h
 		string.h"
 	case $1 in
-	base) echo "$pure" ;;
-	directory) echo "$pure" ctype.h ;;
+	base | directory) echo "$pure" ;;
 	lib) echo "$pure" config.h ;; # the version
 	core) echo "$pure" uthash.h ;;
 	wire) echo "$pure" 'msgpack.h' 'msgpack/*.h' ;;
@@ -110,10 +109,11 @@ symbols_of() {
 	memory='malloc|calloc|realloc|free|abort|bsearch|mem(cpy|move|set|cmp|chr|rchr)'
 	memory="$memory|str(n?len|n?cmp|r?chr|str|c?spn)"
 	case $1 in
-	base | core | lib) echo "^($quiet|$memory)\$" ;;
+	base) echo "^($quiet|$memory|explicit_bzero|__explicit_bzero_chk)\$" ;; # it writes keys as text
+	core | lib) echo "^($quiet|$memory)\$" ;;
 	wire) echo "^($quiet|$memory|msgpack_[a-z0-9_]+|ntoh[ls])\$" ;;
 	seal) echo "^($quiet|$memory|crypto_[a-z0-9_]+|sodium_[a-z0-9_]+|randombytes_buf_deterministic)\$" ;;
-	directory) echo "^($quiet|$memory|qsort|tolower|__ctype_tolower_loc)\$" ;;
+	directory) echo "^($quiet|$memory|qsort)\$" ;;
 	query) echo . ;;
 	esac
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/common/args.h"
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/glob.h"
 #include "files/suggest.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
@@ -255,14 +255,9 @@ const char *kith_args_next(const struct kith_args *a, const char *name, unsigned
 
 bool kith_number_parse_u64(const char *text, uint64_t min, uint64_t max, uint64_t *out)
 {
-	unsigned long long n;
-	char *end;
+	uint64_t n;
 
-	if (*text < '0' || *text > '9')
-		return false;
-	errno = 0;
-	n = strtoull(text, &end, 10);
-	if (errno != 0 || *end != '\0' || n < min || n > max)
+	if (!kith_decimal_parse(kith_bytes_of(text), max, &n) || n < min)
 		return false;
 	*out = n;
 	return true;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/handle/handlers.h"
 
+#include "base/ascii.h"
+#include "base/encoding.h"
 #include "base/text.h"
 #include "cli/common/args.h"
 #include "files/ini.h"
@@ -23,7 +25,7 @@ struct parser {
 static void to_lower(char *text, size_t len)
 {
 	for (size_t i = 0; i < len; i++)
-		text[i] = (char)tolower((unsigned char)text[i]);
+		text[i] = (char)kith_ascii_lower(text[i]);
 }
 
 static bool is_type(const char *item)
@@ -187,7 +189,7 @@ void kith_handlers_parse(struct kith_handlers *all, const char *file, struct kit
 			 struct kith_report *report)
 {
 	struct parser p = {.all = all, .report = report, .file = file};
-	size_t at = text.len >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+	size_t at = kith_bom_length(text.p, text.len);
 	char line[KITH_HANDLER_LINE_MAX];
 
 	while (at < text.len) {

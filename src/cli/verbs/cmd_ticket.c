@@ -5,6 +5,7 @@
  */
 #include "cli/verbs/verb.h"
 
+#include "base/date.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/file/admit_io.h"
@@ -15,7 +16,6 @@
 #include "wire/record.h"
 
 #include <string.h>
-#include <time.h>
 
 static const struct kith_flag kith_ticket_flags[] = {
 	{"ttl", 0, "DUR", "lifetime of the ticket and its hosts' membership (default 7d)"},
@@ -77,12 +77,10 @@ static void tell_limits(struct kith_cli *c, const struct kith_vouching *v, const
 
 static void tell_expiry(struct kith_cli *c, const struct kith_vouching *v, bool is_of_pool)
 {
-	const time_t until = v->until;
-	char text[32];
-	struct tm tm;
+	char text[KITH_DATE_SECOND];
 
-	strftime(text, sizeof(text), "%Y-%m-%d %H:%M UTC", gmtime_r(&until, &tm));
-	kith_cli_say(c, "The ticket expires on %s. %s", text,
+	kith_date_format(v->until * INT64_C(1000), KITH_DATE_SECOND, text);
+	kith_cli_say(c, "The ticket expires on %.10s %.5s UTC. %s", text, text + KITH_DATE_DAY,
 		     is_of_pool ? "No host can join with it after that;\nthe pool's renewers keep "
 				  "the hosts that have joined."
 				: "Its hosts expire with it, unless they get\na later ticket. For "

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Reads the [failover.NAME] sections. A later file replaces a list, because its order matters. */
 #include "daemon/config/conf_in.h"
+#include "base/ascii.h"
 #include "base/text.h"
 #include "directory/failover.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -93,7 +93,7 @@ static const char *doubt_about(const struct kith_failover_entry *e)
 	char zone[sizeof e->zone];
 
 	for (size_t i = 0; i < sizeof zone; i++)
-		zone[i] = (char)tolower((unsigned char)e->zone[i]);
+		zone[i] = (char)kith_ascii_lower(e->zone[i]);
 	if (strpbrk(e->service, ":/") != NULL)
 		return "has a port or a URL where a service name belongs; write the name alone";
 	if (dns != NULL && (dns[strlen(".service")] == '\0' || dns[strlen(".service")] == '.'))

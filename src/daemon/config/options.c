@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/config/options.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/check.h"
 #include "base/crc.h"
 #include "base/duration.h"
@@ -85,19 +86,6 @@ static const struct unit {
 	{"h", 3600 * KITH_SECOND},
 	{"d", 86400 * KITH_SECOND},
 };
-
-/* Up to nine digits; the number of characters read, 0 if there is no number. */
-static size_t scan_digits(const char *s, int64_t *v)
-{
-	size_t len = strspn(s, "0123456789");
-
-	if (len > 9)
-		return 0;
-	*v = 0;
-	for (size_t i = 0; i < len; i++)
-		*v = 10 * *v + (s[i] - '0');
-	return len;
-}
 
 static bool scan_duration(const char *text, int64_t *us)
 {
@@ -274,12 +262,11 @@ static const char *judge_addr(const struct kith_option *o, const char *text)
 int64_t kith_option_group(const char *text)
 {
 	const struct group *g = getgrnam(text);
-	const bool is_number = *text != '\0' && text[strspn(text, "0123456789")] == '\0';
-	const unsigned long long id = strtoull(text, NULL, 10);
+	uint64_t id;
 
 	if (g != NULL)
 		return (int64_t)g->gr_gid;
-	return is_number && id < (gid_t)-1 ? (int64_t)id : -1;
+	return kith_decimal_parse(kith_bytes_of(text), (gid_t)-1 - 1, &id) ? (int64_t)id : -1;
 }
 
 static const char *judge_group(const char *text, int64_t *number)
@@ -337,9 +324,12 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 	case KITH_TYPE_DURATION:
 		return scan_duration(text, number) ? NULL : "not a duration (use 500ms, 5s, 2m, 1h, 1d)";
 	case KITH_TYPE_COUNT: {
-		size_t len = scan_digits(text, number);
+		uint64_t count;
 
-		return len > 0 && text[len] == '\0' ? NULL : "not a whole number";
+		if (strlen(text) > 9 || !kith_decimal_parse(kith_bytes_of(text), INT64_MAX, &count))
+			return "not a whole number";
+		*number = (int64_t)count;
+		return NULL;
 	}
 	case KITH_TYPE_WORD:
 		return scan_word(o->words, resolve_synonym(text), number) ? NULL : o->words;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/dns_forward.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/list.h"
 #include "daemon/config/networks.h"
 #include "daemon/net/descriptors.h"
@@ -8,7 +9,6 @@
 #include "query/front/dns/dns_forward.h"
 #include "query/state/problems.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -118,7 +118,7 @@ static uint16_t bucket_of(struct kith_bytes key)
 	unsigned hash = 0;
 
 	for (size_t i = 0; i < key.len; i++)
-		hash = (hash * 257 + (unsigned)tolower(key.p[i])) % BUCKETS;
+		hash = (hash * 257 + kith_ascii_lower(key.p[i])) % BUCKETS;
 	return (uint16_t)hash;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/expr.h"
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/glob.h"
@@ -21,18 +22,13 @@ static bool is_in(struct kith_bytes part, struct kith_bytes text)
 
 /* --- order ----------------------------------------------------------------------------------- */
 
-static bool is_digit(uint8_t c)
-{
-	return c >= '0' && c <= '9';
-}
-
 /* Takes the digits at the beginning of a text, without leading zeros. */
 static struct kith_bytes take_digits(struct kith_bytes *text)
 {
 	struct kith_bytes digits;
 	size_t len = 0, zeros = 0;
 
-	while (len < text->len && is_digit(text->p[len]))
+	while (len < text->len && kith_is_digit(text->p[len]))
 		len++;
 	while (zeros < len && text->p[zeros] == '0')
 		zeros++;
@@ -48,7 +44,7 @@ static int compare(struct kith_bytes a, struct kith_bytes b)
 	while (a.len > 0 && b.len > 0) {
 		int order;
 
-		if (is_digit(*a.p) && is_digit(*b.p)) {
+		if (kith_is_digit(*a.p) && kith_is_digit(*b.p)) {
 			const struct kith_bytes x = take_digits(&a), y = take_digits(&b);
 
 			order = x.len != y.len ? (x.len < y.len ? -1 : 1) : memcmp(x.p, y.p, x.len);

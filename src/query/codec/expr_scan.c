@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/expr_scan.h"
+#include "base/ascii.h"
 
 #include <string.h>
 
@@ -82,14 +83,6 @@ bool kith_scan_next_is(struct kith_scan *s, const char *word)
 	return is;
 }
 
-/* Returns the value of a hexadecimal digit, or 16. */
-static unsigned digit_of(char c)
-{
-	if (c >= '0' && c <= '9')
-		return (unsigned)(c - '0');
-	return (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (unsigned)((c | 0x20) - 'a') + 10 : 16;
-}
-
 /* Returns the length in UTF-8, or 0 if the code is no character. */
 static size_t put_character(char *out, uint32_t code)
 {
@@ -120,9 +113,11 @@ static size_t take_escape(struct kith_scan *s, char *out)
 		return 1;
 	}
 	for (size_t i = base == 16 ? 2 : 1; i < len; i++) {
-		if (digit_of(s->p[i]) >= base)
+		const int digit = kith_hex_digit(s->p[i]);
+
+		if (digit < 0 || (unsigned)digit >= base)
 			return 0;
-		code = code * base + digit_of(s->p[i]);
+		code = code * base + (unsigned)digit;
 	}
 	s->p += len;
 	*out = (char)code;
@@ -228,23 +223,18 @@ bool kith_word_time(struct kith_word w, int64_t *us)
 		const char *unit;
 		int64_t us;
 	} units[] = {{"us", 1}, {"ms", 1000}, {"s", 1000000}, {"m", 60000000}, {"h", 3600000000}};
-	int64_t value = 0, divisor = 1;
-	size_t i = 0;
-	bool has_point = false;
+	uint64_t value = 0, divisor = 1;
+	size_t i = kith_decimal_scan(w.p, w.len, 999999999, &value);
+	const bool has_point = i < w.len && w.p[i] == '.';
 
-	for (; i < w.len && (w.p[i] == '.' ? !has_point : w.p[i] >= '0' && w.p[i] <= '9'); i++) {
-		if (w.p[i] == '.') {
-			has_point = true;
-		} else if (value < 100000000 && divisor < 100000000) { /* more digits are beyond any use */
-			value = value * 10 + (w.p[i] - '0');
-			divisor *= has_point ? 10 : 1;
-		} else if (!has_point) {
-			return false;
+	for (i += has_point; has_point && i < w.len && kith_is_digit(w.p[i]); i++)
+		if (value < 100000000 && divisor < 100000000) { /* more digits are beyond any use */
+			value = value * 10 + (uint64_t)(w.p[i] - '0');
+			divisor *= 10;
 		}
-	}
 	for (size_t k = 0; i > has_point && k < sizeof(units) / sizeof(units[0]); k++)
 		if (strlen(units[k].unit) == w.len - i && memcmp(units[k].unit, w.p + i, w.len - i) == 0) {
-			*us = value * units[k].us / divisor;
+			*us = (int64_t)value * units[k].us / (int64_t)divisor;
 			return true;
 		}
 	return false;
@@ -274,7 +264,7 @@ bool kith_word_number(struct kith_word w, bool is_go, int64_t *value)
 	if (at == w.len)
 		return false;
 	for (; at < w.len; at++) {
-		const unsigned digit = digit_of(w.p[at]);
+		const unsigned digit = (unsigned)kith_hex_digit(w.p[at]); /* -1 exceeds any base */
 
 		if (is_go && w.p[at] == '_' && at > sign && at + 1 < w.len && w.p[at + 1] != '_')
 			continue;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/hcl_scan.h"
+#include "base/ascii.h"
+#include "base/encoding.h"
 #include "base/mem.h"
 #include "base/text.h"
 
@@ -63,7 +65,7 @@ void kith_hcl_scan_init(struct kith_hcl_scanner *s, struct kith_bytes text)
 		text = kith_bytes_of("");
 	*s = (struct kith_hcl_scanner){.p = text.p, .end = text.p + text.len, .line = 1};
 	kith_buf_init(&s->texts, &kith_alloc_libc, 2 * text.len + 1);
-	(void)take(s, "\xEF\xBB\xBF"); /* a byte order mark */
+	s->p += kith_bom_length(text.p, text.len);
 }
 
 void kith_hcl_scan_fini(struct kith_hcl_scanner *s)
@@ -98,10 +100,11 @@ static void skip_comments(struct kith_hcl_scanner *s)
 static bool take_digits(struct kith_hcl_scanner *s, unsigned count, uint32_t base, uint32_t *out)
 {
 	for (*out = 0; count > 0; count--, s->p++) {
-		if (!is_at_any(s, base == 8 ? "01234567" : "0123456789abcdefABCDEF"))
+		const int digit = left(s) > 0 ? kith_hex_digit(*s->p) : -1;
+
+		if (digit < 0 || (uint32_t)digit >= base)
 			return false;
-		*out = *out * base +
-		       (uint32_t)(*s->p <= '9' ? *s->p - '0' : (*s->p | ' ') - 'a' + 10);
+		*out = *out * base + (uint32_t)digit;
 	}
 	return true;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/history_line.h"
 
+#include "base/ascii.h"
 #include "base/crc.h"
 #include "base/glob.h"
 #include "base/text.h"
@@ -95,7 +96,7 @@ static struct kith_bytes lower(const char *text, uint8_t out[KITH_HISTORY_FIELD_
 	const size_t len = strnlen(text, KITH_HISTORY_FIELD_BYTES);
 
 	for (size_t i = 0; i < len; i++)
-		out[i] = (uint8_t)tolower((unsigned char)text[i]);
+		out[i] = kith_ascii_lower(text[i]);
 	return (struct kith_bytes){out, len};
 }
 

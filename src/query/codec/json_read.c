@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/json_read.h"
+#include "base/encoding.h"
 #include "base/text.h"
 #include "query/codec/limits.h"
 
@@ -90,15 +91,10 @@ static const char *cure_of(const json_error_t *e, struct kith_bytes text)
 	return (last == '}' || last == ']') && at > 0 && text.p[at - 1] == ',' ? "; remove the last comma" : "";
 }
 
-static bool starts_with(struct kith_bytes text, const char *mark)
-{
-	return text.len >= strlen(mark) && memcmp(text.p, mark, strlen(mark)) == 0;
-}
-
 /* JSON starts with an ASCII character, so UTF-16 without a byte order mark has a zero byte there. */
 static bool is_utf16(struct kith_bytes text)
 {
-	return starts_with(text, "\xFF\xFE") || starts_with(text, "\xFE\xFF") ||
+	return kith_is_utf16((const char *)text.p, text.len) ||
 	       (text.len >= 2 && (text.p[0] == 0) != (text.p[1] == 0));
 }
 
@@ -120,7 +116,7 @@ static int objection(const json_error_t *e, struct kith_bytes text, char *why, s
 
 int kith_json_read(struct kith_bytes text, struct kith_writer *w, char *why, size_t size)
 {
-	static const char bom[] = "\xEF\xBB\xBF"; /* RFC 8259, 8.1 lets a parser ignore it */
+	const size_t bom_len = kith_bom_length(text.p, text.len); /* RFC 8259, 8.1 allows it */
 	json_error_t error;
 	struct kith_text t;
 	json_t *v;
@@ -130,8 +126,8 @@ int kith_json_read(struct kith_bytes text, struct kith_writer *w, char *why, siz
 		kith_text_str(&t, "the body is UTF-16; save the file as UTF-8");
 		return KITH_EMALFORMED;
 	}
-	if (starts_with(text, bom))
-		text = (struct kith_bytes){text.p + strlen(bom), text.len - strlen(bom)};
+	if (bom_len > 0)
+		text = (struct kith_bytes){text.p + bom_len, text.len - bom_len};
 	v = json_loadb((const char *)text.p, text.len,
 		       JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
 	if (v == NULL)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/pattern.h"
+#include "base/ascii.h"
 #include "query/codec/utf8.h"
 
 #include <string.h>
@@ -322,11 +323,12 @@ static void atom(struct compiler *c)
 
 static bool take_number(struct compiler *c, int32_t *value)
 {
-	const uint8_t *start = c->p;
+	uint64_t number = 0;
+	const size_t len = kith_decimal_scan(c->p, (size_t)(c->end - c->p), INT32_MAX, &number);
 
-	for (*value = 0; c->p < c->end && *c->p >= '0' && *c->p <= '9' && *value <= REPEAT_MAX; c->p++)
-		*value = *value * 10 + (*c->p - '0');
-	return c->p > start;
+	c->p += len;
+	*value = (int32_t)number;
+	return len > 0;
 }
 
 /* n}, n,} or n,m} */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/check_target.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/text.h"
 #include "query/codec/limits.h"
 
@@ -88,7 +89,7 @@ bool kith_target_fit_grpc(char *target)
 static bool has_scheme(const char *url, const char *scheme)
 {
 	for (; *scheme != '\0'; url++, scheme++)
-		if (*url != *scheme && !(*scheme >= 'a' && *url == *scheme - 'a' + 'A'))
+		if (kith_ascii_lower(*url) != (uint8_t)*scheme)
 			return false;
 	return true;
 }

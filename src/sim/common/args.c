@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/common/args.h"
+#include "base/ascii.h"
 #include "base/duration.h"
 
 #include <assert.h>
@@ -79,40 +80,11 @@ bool sim_args_us(const struct sim_args *a, const char *name, kith_us otherwise, 
 
 bool sim_number_parse(const char *text, uint64_t max, uint64_t *out)
 {
-	uint64_t n = 0;
+	uint64_t n;
 
-	if (*text == '\0')
-		return false;
-	for (; *text >= '0' && *text <= '9'; text++) {
-		if (n > (UINT64_MAX - 9) / 10)
-			return false;
-		n = n * 10 + (uint64_t)(*text - '0');
-	}
-	if (*text != '\0' || n > max)
+	if (!kith_decimal_parse(kith_bytes_of(text), max, &n) || n / 10 == UINT64_MAX / 10)
 		return false;
 	*out = n;
-	return true;
-}
-
-/* Digits with up to six after a point, in millionths; what follows them in *rest. No floating
- * point: the same text is the same number everywhere. */
-static bool millionths(const char *text, uint64_t *out, const char **rest)
-{
-	uint64_t n = 0, place = 1000000;
-
-	if (*text < '0' || *text > '9')
-		return false;
-	for (; *text >= '0' && *text <= '9'; text++) {
-		if (n > 1000000000)
-			return false;
-		n = n * 10 + (uint64_t)(*text - '0');
-	}
-	n *= 1000000;
-	if (*text == '.')
-		for (text++; *text >= '0' && *text <= '9' && place > 1; text++)
-			n += (uint64_t)(*text - '0') * (place /= 10);
-	*out = n;
-	*rest = text;
 	return true;
 }
 
@@ -121,12 +93,19 @@ bool sim_duration_parse(const char *text, kith_us *us)
 	return kith_duration_scan(kith_bytes_of(text), us) == 0;
 }
 
+/* Reads up to six decimals without floating point, so that a text is the same number everywhere. */
 bool sim_share_parse(const char *text, uint32_t *ppm)
 {
-	const char *rest;
-	uint64_t n;
+	uint64_t n = 0, place = 1000000;
+	const char *rest = text + kith_decimal_scan(text, SIZE_MAX, 100, &n);
 
-	if (!millionths(text, &n, &rest) || strcmp(rest, "%") != 0 || n > 100000000)
+	if (rest == text)
+		return false;
+	n *= place;
+	if (*rest == '.')
+		for (rest++; kith_is_digit(*rest) && place > 1; rest++)
+			n += (uint64_t)(*rest - '0') * (place /= 10);
+	if (strcmp(rest, "%") != 0 || n > 100000000)
 		return false;
 	*ppm = (uint32_t)(n / 100);
 	return true;

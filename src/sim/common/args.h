@@ -40,7 +40,7 @@ bool sim_args_us(const struct sim_args *a, const char *name, kith_us otherwise, 
 bool sim_duration_parse(const char *text, kith_us *us);
 /* "30%", "0.5%" to parts in a million. */
 bool sim_share_parse(const char *text, uint32_t *ppm);
-/* Decimal digits alone. */
+/* Decimal digits alone, below 18446744073709551610. */
 bool sim_number_parse(const char *text, uint64_t max, uint64_t *out);
 
 enum sim_exit {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/text.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/rng.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -210,6 +211,66 @@ static void base64_of_anything_comes_back(void **state)
 	}
 }
 
+static void a_decimal_is_digits_up_to_a_maximum(void **state)
+{
+	static const struct {
+		const char *text;
+		uint64_t max;
+		size_t count;
+		uint64_t value; /* A refusal leaves the 7 that was there. */
+	} cases[] = {
+		{"0", 0, 1, 0},
+		{"1", 0, 0, 7},
+		{"255", 255, 3, 255},
+		{"256", 255, 0, 7},
+		{"2550", 255, 0, 7},
+		{"000000000000000000000010", 10, 24, 10},
+		{"18446744073709551615", UINT64_MAX, 20, UINT64_MAX},
+		{"18446744073709551616", UINT64_MAX, 0, 7},
+		{"36893488147419103233", UINT64_MAX, 0, 7},
+		{"", 9, 0, 7},
+		{"+1", 9, 0, 7},
+		{"-0", 9, 0, 7},
+		{" 1", 9, 0, 7},
+		{"1 ", 9, 1, 1},
+		{"0x1", 9, 1, 0},
+		{"1/", 99, 1, 1},
+		{"1:", 99, 1, 1},
+		{"1\xb1", 99, 1, 1},
+	};
+	uint64_t value;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct kith_bytes text = kith_bytes_of(cases[i].text);
+
+		value = 7;
+		assert_int_equal(kith_decimal_scan(text.p, SIZE_MAX, cases[i].max, &value),
+				 cases[i].count);
+		assert_int_equal(value, cases[i].value);
+		assert_int_equal(kith_decimal_parse(text, cases[i].max, &value),
+				 text.len > 0 && cases[i].count == text.len);
+	}
+	assert_int_equal(kith_decimal_scan("123", 2, 99, &value), 2);
+	assert_int_equal(value, 12);
+}
+
+static void only_ascii_has_case_and_hex_digits(void **state)
+{
+	static const char lower[] = "0123456789abcdefghijklmnopqrstuvwxyz",
+			  upper[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+	(void)state;
+	for (int c = INT8_MIN; c <= UINT8_MAX; c++) {
+		int at = 0;
+
+		while (at < 36 && lower[at] != c && upper[at] != c)
+			at++;
+		assert_int_equal(kith_ascii_lower(c), (uint8_t)(at < 36 ? lower[at] : c));
+		assert_int_equal(kith_hex_digit(c), at < 16 ? at : -1);
+	}
+}
+
 static void names_are_labels(void **state)
 {
 	static const char *const good[] = {"a", "0", "web-1", "web-1.zone.b", "a-", "a.", "a..b"};
@@ -298,6 +359,8 @@ int main(void)
 		cmocka_unit_test(base64_takes_only_the_canonical_spelling),
 		cmocka_unit_test(base64_minds_its_room),
 		cmocka_unit_test(base64_of_anything_comes_back),
+		cmocka_unit_test(a_decimal_is_digits_up_to_a_maximum),
+		cmocka_unit_test(only_ascii_has_case_and_hex_digits),
 		cmocka_unit_test(names_are_labels),
 		cmocka_unit_test(utf8_takes_only_the_shortest_spelling),
 		cmocka_unit_test(a_line_has_no_control_characters),

@@ -2,6 +2,7 @@
 #include "cli/admission/log/log_file.h"
 
 #include "base/crc.h"
+#include "base/encoding.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -65,10 +66,9 @@ static struct kith_log_link read_link(const char *line, size_t len)
  * line. */
 static bool trim(struct kith_log_file *f, size_t len)
 {
-	const bool has_bom = f->read_bytes == 0 && strncmp(f->buffer, "\xEF\xBB\xBF", 3) == 0;
 	const char *end = f->buffer + len;
 
-	f->line = f->buffer + (has_bom ? 3 : 0);
+	f->line = f->buffer + (f->read_bytes == 0 ? kith_bom_length(f->buffer, len) : 0);
 	f->line += strspn(f->line, " \t");
 	while (end > f->line && isspace((unsigned char)end[-1]))
 		end--;

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/consul/consul_word.h"
+#include "base/ascii.h"
 #include "base/duration.h"
 
 #include <string.h>
 
 /* --- keys ------------------------------------------------------------------------------------ */
-
-static char fold(char c)
-{
-	return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
-}
 
 bool kith_consul_is_key(struct kith_bytes text, const char *key)
 {
@@ -18,7 +14,7 @@ bool kith_consul_is_key(struct kith_bytes text, const char *key)
 
 		if (c == '_')
 			continue;
-		if (*key == '\0' || fold(c) != fold(*key))
+		if (*key == '\0' || kith_ascii_lower(c) != kith_ascii_lower(*key))
 			return false;
 		key++;
 	}

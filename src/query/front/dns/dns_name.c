@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/dns/dns_name.h"
 #include "base/addr.h"
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "directory/directory.h"
@@ -157,26 +158,12 @@ bool kith_dns_is_above(struct kith_bytes above, struct kith_bytes name)
 
 static bool read_octet(struct kith_bytes label, uint8_t *octet)
 {
-	unsigned v = 0;
+	uint64_t v;
 
-	if (label.len == 0 || label.len > 3 || (label.len > 1 && label.p[0] == '0'))
+	if (!kith_decimal_parse(label, UINT8_MAX, &v) || (label.len > 1 && label.p[0] == '0'))
 		return false;
-	for (size_t i = 0; i < label.len; i++) {
-		if (label.p[i] < '0' || label.p[i] > '9')
-			return false;
-		v = 10 * v + (label.p[i] - '0');
-	}
 	*octet = (uint8_t)v;
-	return v <= UINT8_MAX;
-}
-
-static int hex_digit(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+	return true;
 }
 
 /* The address prefix that a name in in-addr.arpa or ip6.arpa spells. */
@@ -189,7 +176,7 @@ struct prefix {
 
 static bool read_prefix_label(struct prefix *p, struct kith_bytes label)
 {
-	const int digit = label.len == 1 ? hex_digit(label.p[0]) : -1;
+	const int digit = label.len == 1 ? kith_hex_digit(label.p[0]) : -1;
 
 	if (p->family == 4)
 		return read_octet(label, &p->ip[p->count]);
@@ -339,7 +326,7 @@ static enum kith_dns_kind read_addr(struct kith_dns_meaning *m, const struct kit
 	if (count != 1 || (labels[0].len != 8 && labels[0].len != 32))
 		return KITH_DNS_NOTHING;
 	for (size_t i = 0; i < labels[0].len; i++) {
-		const int digit = hex_digit(labels[0].p[i]);
+		const int digit = kith_hex_digit(labels[0].p[i]);
 
 		if (digit < 0)
 			return KITH_DNS_NOTHING;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/http/http_native.h"
+#include "base/ascii.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "directory/failover.h"
@@ -103,25 +104,12 @@ static bool is_ours(const struct kith_call *m, struct kith_bytes name)
 		(kith_bytes_are(name, known_arg(m)) || kith_bytes_are(name, "wait_ms")));
 }
 
-static bool read_number(struct kith_bytes text, uint64_t *out)
-{
-	*out = 0;
-	for (size_t i = 0; i < text.len; i++) {
-		const uint8_t digit = (uint8_t)(text.p[i] - '0');
-
-		if (digit > 9 || *out > (UINT64_MAX - digit) / 10)
-			return false;
-		*out = *out * 10 + digit;
-	}
-	return text.len > 0;
-}
-
 /* As its type wants it; what does not look like it stays text, and the call says what it must be. */
 static void write_value(struct kith_writer *w, enum kith_arg_type type, struct kith_bytes text)
 {
 	uint64_t number;
 
-	if (type == KITH_ARG_UINT && read_number(text, &number))
+	if (type == KITH_ARG_UINT && kith_decimal_parse(text, UINT64_MAX, &number))
 		kith_write_u64(w, number);
 	else if (type == KITH_ARG_BOOL && (text.len == 0 || kith_bytes_are(text, "true")))
 		kith_write_bool(w, true);
@@ -264,7 +252,7 @@ static bool take_number(struct kith_http_call *c, const char *name, uint64_t mos
 
 	if (arg == NULL)
 		return true;
-	if (read_number(arg->value, &number) && number <= most) {
+	if (kith_decimal_parse(arg->value, UINT64_MAX, &number) && number <= most) {
 		*out = number;
 		return true;
 	}
