@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/settings.h"
-#include "base/crc.h"
+#include "files/base64.h"
 
 static int refuse(struct kith_report *r, const char *field, const char *value, const char *problem)
 {

@@ -54,18 +54,3 @@ void kith_key_write(const uint8_t key[KITH_KEY_LEN], char *out)
 	kith_base64_write(raw, sizeof(raw), out);
 	explicit_bzero(raw, sizeof(raw));
 }
-
-int kith_key_read(const char *text, uint8_t key[KITH_KEY_LEN])
-{
-	uint8_t raw[KEY_AND_CRC];
-	size_t len = sizeof(raw);
-	int rc = KITH_EKEY;
-
-	if (kith_base64_read(text, raw, &len) == 0 && len == sizeof(raw) &&
-	    kith_get_u32(raw + KITH_KEY_LEN) == kith_crc32(raw, KITH_KEY_LEN)) {
-		memcpy(key, raw, KITH_KEY_LEN);
-		rc = 0;
-	}
-	explicit_bzero(raw, sizeof(raw));
-	return rc;
-}

@@ -11,9 +11,7 @@
 enum { KITH_KEY_TEXT_LEN = 48 };
 
 uint32_t kith_crc32(const void *p, size_t len);
-/* out has KITH_KEY_TEXT_LEN + 1 bytes. */
+/* out has KITH_KEY_TEXT_LEN + 1 bytes. files/base64.h reads the text. */
 void kith_key_write(const uint8_t key[KITH_KEY_LEN], char *out);
-/* KITH_EKEY: not this form, or the checksum does not fit (a typing error). */
-KITH_MUST_USE int kith_key_read(const char *text, uint8_t key[KITH_KEY_LEN]);
 
 #endif

@@ -141,57 +141,6 @@ void kith_base64_write(const void *p, size_t len, char *out)
 	*out = '\0';
 }
 
-static int base64_value(char c)
-{
-	if (c >= 'A' && c <= 'Z')
-		return c - 'A';
-	if (c >= 'a' && c <= 'z')
-		return c - 'a' + 26;
-	if (c >= '0' && c <= '9')
-		return c - '0' + 52;
-	return c == '+' ? 62 : c == '/' ? 63 : -1;
-}
-
-/* One group of four characters that stand for `have` bytes; false if it is not canonical. */
-static bool base64_group(const char *text, size_t have, uint8_t bytes[3])
-{
-	uint32_t v = 0;
-
-	for (size_t i = 0; i < 4; i++) {
-		int digit = i <= have ? base64_value(text[i]) : 0;
-
-		if (digit < 0 || (i > have && text[i] != '='))
-			return false;
-		v = v << 6 | (uint32_t)digit;
-	}
-	bytes[0] = (uint8_t)(v >> 16);
-	bytes[1] = (uint8_t)(v >> 8);
-	bytes[2] = (uint8_t)v;
-	return (have > 1 || bytes[1] == 0) && (have > 2 || bytes[2] == 0);
-}
-
-int kith_base64_read(const char *text, uint8_t *out, size_t *len)
-{
-	size_t text_len = strlen(text), total = text_len / 4 * 3;
-	uint8_t bytes[3];
-
-	if (text_len % 4 != 0)
-		return KITH_EMALFORMED;
-	if (text_len && text[text_len - 1] == '=')
-		total -= text[text_len - 2] == '=' ? 2 : 1;
-	if (total > *len)
-		return KITH_ETOOBIG;
-	for (size_t at = 0; at < total; at += 3) {
-		size_t have = total - at < 3 ? total - at : 3;
-
-		if (!base64_group(text + at / 3 * 4, have, bytes))
-			return KITH_EMALFORMED;
-		memcpy(out + at, bytes, have);
-	}
-	*len = total;
-	return 0;
-}
-
 bool kith_name_is_valid(const char *name, size_t max)
 {
 	size_t len = strlen(name);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * base/text.h: text in a caller's buffer without stdio, and hex and base64 both ways.
+ * base/text.h: text in a caller's buffer without stdio, hex both ways, and base64.
+ * libkith-client needs these and links no libsodium.
  * A builder that runs over keeps what fits, stays NUL-terminated and remembers it (`cut`).
  */
 #ifndef KITH_BASE_TEXT_H
@@ -29,10 +30,8 @@ void kith_text_seconds(struct kith_text *t, kith_us us);
  * bytes: KITH_EMALFORMED. */
 void kith_hex_write(const void *p, size_t len, char *out);
 KITH_MUST_USE int kith_hex_read(const char *text, uint8_t *out, size_t len);
-/* Standard base64 with padding; out has room for 4 * ((len + 2) / 3) + 1. Reading: *len is room
- * in, length out; padding is required and unused bits must be 0: KITH_EMALFORMED, KITH_ETOOBIG. */
+/* Standard base64 with padding; out has room for 4 * ((len + 2) / 3) + 1. files/base64.h reads it. */
 void kith_base64_write(const void *p, size_t len, char *out);
-KITH_MUST_USE int kith_base64_read(const char *text, uint8_t *out, size_t *len);
 
 /* A member or cluster name: 1 to max of [a-z0-9.-], not starting with '-' or '.'. */
 bool kith_name_is_valid(const char *name, size_t max);

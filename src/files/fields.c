@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/crc.h"
 #include "base/encoding.h"
+#include "files/base64.h"
 #include "files/ini.h"
 #include "files/suggest.h"
 #include <string.h>

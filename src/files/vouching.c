@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "files/vouching.h"
+#include "files/base64.h"
 #include <string.h>
 
 enum { LINE_BYTES = 48 }; /* 64 characters, so that each line is base64 by itself */

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# Keys, signatures and sealed bytes: the only room that calls libsodium.
+# Keys, signatures and sealed bytes: the only room that calls the cryptography of libsodium.
 
 noinst_LTLIBRARIES += libkith_seal.la
 libkith_seal_la_SOURCES = \

@@ -89,7 +89,7 @@ headers_of() {
 		echo "$pure" config.h ctype.h errno.h stdio.h time.h uthash.h jansson.h \
 			'ldns/*.h' msgpack.h 'msgpack/*.h'
 		;;
-	files) echo '*' uthash.h ;;
+	files) echo '*' sodium.h uthash.h ;; # sodium.h: it reads base64
 	fetch) echo '*' 'curl/*' 'openssl/*' ;;
 	client | nss | host | agent) echo '*' ;;
 	daemon) echo '*' ev.h microhttpd.h uthash.h ;;

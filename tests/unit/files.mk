@@ -4,6 +4,7 @@ files_ldadd = libkith_files.la $(LDADD)
 
 unit_tests += \
 	%D%/files/test_files_authority \
+	%D%/files/test_files_base64 \
 	%D%/files/test_files_disk \
 	%D%/files/test_files_epoch \
 	%D%/files/test_files_fields \
@@ -18,6 +19,7 @@ unit_tests += \
 	%D%/files/test_files_suggest
 
 tests_unit_files_test_files_authority_LDADD = $(files_ldadd)
+tests_unit_files_test_files_base64_LDADD = $(files_ldadd)
 tests_unit_files_test_files_disk_LDADD = $(files_ldadd)
 tests_unit_files_test_files_epoch_LDADD = $(files_ldadd)
 tests_unit_files_test_files_fields_LDADD = $(files_ldadd)

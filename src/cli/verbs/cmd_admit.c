@@ -5,13 +5,13 @@
  */
 #include "cli/verbs/verb.h"
 
-#include "base/crc.h"
 #include "cli/admission/file/admit_io.h"
 #include "cli/admission/signer/former_scope.h"
 #include "cli/admission/signer/gate.h"
 #include "cli/admission/ssh/remote.h"
 #include "cli/admission/file/vouch.h"
 #include "cli/host/ssh.h"
+#include "files/base64.h"
 #include "seal/hash.h"
 
 #include <string.h>

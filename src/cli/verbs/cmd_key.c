@@ -18,6 +18,7 @@
 #include "cli/rpc/ask.h"
 #include "cli/admission/file/passphrase.h"
 #include "cli/host/place.h"
+#include "files/base64.h"
 #include "files/receipt.h"
 #include "files/secret.h"
 #include "host/enrol.h"

@@ -4,6 +4,7 @@
 #include "cli/common/answer.h"
 #include "cli/rpc/content.h"
 #include "cli/verbs/verb.h"
+#include "files/base64.h"
 #include <kith/broadcast.h>
 #include <unistd.h>
 

@@ -3,9 +3,9 @@
 #include "base/addr.h"
 #include "base/ascii.h"
 #include "base/check.h"
-#include "base/crc.h"
 #include "base/duration.h"
 #include "base/text.h"
+#include "files/base64.h"
 #include "files/seed.h"
 #include "files/state.h"
 #include <grp.h>

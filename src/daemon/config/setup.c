@@ -3,6 +3,7 @@
 #include "base/lifetime.h"
 #include "base/addr.h"
 #include "base/crc.h"
+#include "files/base64.h"
 #include "files/epoch.h"
 #include "files/secret.h"
 #include "host/clock.h"

@@ -2,7 +2,6 @@
 #include "base/text.h"
 #include "base/addr.h"
 #include "base/ascii.h"
-#include "base/rng.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -124,90 +123,6 @@ static void hex_reads_both_cases_and_exactly(void **state)
 		assert_int_equal(kith_hex_read(bad, out, 1), KITH_EMALFORMED);
 		assert_int_equal(kith_hex_read(worse, out, 1), KITH_EMALFORMED);
 		assert_int_equal(out[0], 0xee);
-	}
-}
-
-/* RFC 4648 §10, and one that uses the last two digits of the alphabet. */
-static const struct {
-	const char *bytes, *text;
-} base64_answers[] = {
-	{"", ""},
-	{"f", "Zg=="},
-	{"fo", "Zm8="},
-	{"foo", "Zm9v"},
-	{"foob", "Zm9vYg=="},
-	{"fooba", "Zm9vYmE="},
-	{"foobar", "Zm9vYmFy"},
-	{"\xfb\xff\xbf", "+/+/"},
-};
-
-static void base64_gives_the_known_answers(void **state)
-{
-	(void)state;
-	for (size_t i = 0; i < sizeof(base64_answers) / sizeof(base64_answers[0]); i++) {
-		const char *bytes = base64_answers[i].bytes, *want = base64_answers[i].text;
-		uint8_t back[8];
-		size_t len = sizeof(back);
-		char text[16];
-
-		kith_base64_write(bytes, strlen(bytes), text);
-		assert_string_equal(text, want);
-		assert_int_equal(kith_base64_read(want, back, &len), 0);
-		assert_int_equal(len, strlen(bytes));
-		assert_memory_equal(back, bytes, len);
-	}
-}
-
-static void base64_takes_only_the_canonical_spelling(void **state)
-{
-	static const char *const refused[] = {
-		"Z", "Zg", "Zg=", "Zm8", "Zm9vY", "=", "==", "===", "====", "Z===", "Zg==Zg==",
-		"Zm=v", "Z=9v", "Zh==" /* unused bits */, "Zm9=" /* unused bits */, "Zm9v\n", "Zm 9",
-		"Zm-9", "Zm_9", "Zm9v====", "Zm8=Zm8=",
-	};
-
-	(void)state;
-	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
-		uint8_t out[32];
-		size_t len = sizeof(out);
-
-		assert_int_equal(kith_base64_read(refused[i], out, &len), KITH_EMALFORMED);
-		assert_int_equal(len, sizeof(out));
-	}
-}
-
-static void base64_minds_its_room(void **state)
-{
-	uint8_t out[7] = {[4] = 0xee, 0xee, 0xee};
-	size_t len = 3;
-
-	(void)state;
-	assert_int_equal(kith_base64_read("Zm9vYg==", out, &len), KITH_ETOOBIG);
-	assert_int_equal(len, 3);
-	len = 4;
-	assert_int_equal(kith_base64_read("Zm9vYg==", out, &len), 0);
-	assert_int_equal(len, 4);
-	assert_int_equal(out[4], 0xee);
-	len = 0;
-	assert_int_equal(kith_base64_read("", out, &len), 0);
-}
-
-static void base64_of_anything_comes_back(void **state)
-{
-	struct kith_rng r = {{1, 2, 3, 4}};
-
-	(void)state;
-	for (size_t len = 0; len <= 64; len++) {
-		uint8_t bytes[64], back[64];
-		size_t back_len = len;
-		char text[4 * 22 + 1];
-
-		for (size_t i = 0; i < len; i++)
-			bytes[i] = (uint8_t)kith_rng_below(&r, 256);
-		kith_base64_write(bytes, len, text);
-		assert_int_equal(kith_base64_read(text, back, &back_len), 0);
-		assert_int_equal(back_len, len);
-		assert_memory_equal(back, bytes, len);
 	}
 }
 
@@ -355,10 +270,6 @@ int main(void)
 		cmocka_unit_test(after_a_cut_nothing_is_added),
 		cmocka_unit_test(seconds_have_three_decimals),
 		cmocka_unit_test(hex_reads_both_cases_and_exactly),
-		cmocka_unit_test(base64_gives_the_known_answers),
-		cmocka_unit_test(base64_takes_only_the_canonical_spelling),
-		cmocka_unit_test(base64_minds_its_room),
-		cmocka_unit_test(base64_of_anything_comes_back),
 		cmocka_unit_test(a_decimal_is_digits_up_to_a_maximum),
 		cmocka_unit_test(only_ascii_has_case_and_hex_digits),
 		cmocka_unit_test(names_are_labels),

@@ -6,6 +6,7 @@
 #include "base/date.h"
 #include "base/text.h"
 #include "cli/admission/log/log_file.h"
+#include "files/base64.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/log/log_file.h"
 
-#include "base/crc.h"
 #include "base/encoding.h"
 #include "base/text.h"
+#include "files/base64.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -4,6 +4,7 @@
 #include "base/date.h"
 #include "base/text.h"
 #include "cli/admission/log/issued.h"
+#include "files/base64.h"
 
 #include <dirent.h>
 #include <errno.h>
