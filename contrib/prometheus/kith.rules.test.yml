@@ -23,11 +23,11 @@ tests:
         values: '1x60'
       - series: 'kith_node_info{instance="b",node="b",zone="",cluster="prod"}'
         values: '1x60'
-      - series: 'kith_members{instance="a",state="failed"}'
+      - series: 'kith_members_absent{instance="a",reason="failed"}'
         values: '0 1x59'
-      - series: 'kith_members{instance="b",state="failed"}'
+      - series: 'kith_members_absent{instance="b",reason="failed"}'
         values: '0 2x59'
-      - series: 'kith_members{instance="b",state="suspect"}'
+      - series: 'kith_members_absent{instance="b",reason="departed"}'
         values: '9x60'
     alert_rule_test:
       - {alertname: KithMemberFailed, eval_time: 15m}
@@ -78,9 +78,9 @@ tests:
     input_series:
       - series: 'kith_node_info{instance="a",node="a",zone="",cluster="prod"}'
         values: '1x60'
-      - series: 'kith_members{instance="a",state="failed"}'
-        values: '1x29 2x30'
-      - series: 'kith_members_offline{instance="a"}'
+      - series: 'kith_members_absent{instance="a",reason="failed"}'
+        values: '0x29 1x30'
+      - series: 'kith_members_absent{instance="a",reason="offline"}'
         values: '1x60'
     alert_rule_test:
       - {alertname: KithMemberFailed, eval_time: 29m}
@@ -191,6 +191,10 @@ tests:
         values: '1209900x200'
       - series: 'kith_next_expiry_timestamp_seconds{instance="a",kind="ticket"}'
         values: '600000x200'
+      - series: 'kith_expiry_near{instance="a",kind="delegation"}'
+        values: '0x5 1x194'
+      - series: 'kith_expiry_near{instance="a",kind="ticket"}'
+        values: '0x200'
       - series: 'kith_renewals_overdue{instance="a"}'
         values: '0 2x199'
       - series: 'kith_members_expired{instance="a"}'
@@ -233,6 +237,8 @@ tests:
         values: '0+1x60'
       - series: 'kith_drops_total{instance="a",reason="record_old"}'
         values: '0+9x60'
+      - series: 'kith_problems{instance="a",code="unknown_key",severity="note"}'
+        values: '1x60'
     alert_rule_test:
       - {alertname: KithStrangers, eval_time: 9m}
       - alertname: KithStrangers
@@ -299,11 +305,9 @@ tests:
     input_series:
       - series: 'kith_node_info{instance="a",cluster="prod"}'
         values: '1x60'
-      - series: 'kith_members{instance="a",state="failed"}'
-        values: '1x20 2x40'
-      - series: 'kith_members_offline{instance="a"}'
-        values: '0x60'
-      - series: 'kith_members_replaced{instance="a"}'
+      - series: 'kith_members_absent{instance="a",reason="failed"}'
+        values: '0x20 1x40'
+      - series: 'kith_members_absent{instance="a",reason="replaced"}'
         values: '1x60'
       - series: 'kith_problems{instance="a",code="disk_failing",severity="fault"}'
         values: '1x60'
@@ -397,7 +401,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, kind: ticket}
             exp_annotations: {summary: "a ticket in prod expires in 9d 23h 55m 0s: kith status names it"}
-  # An older kithd reports the end of its ticket only in its status.
+  # The status reports the end of a certificate too.
   - interval: 1m
     input_series:
       - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
@@ -438,9 +442,6 @@ tests:
       - {series: 'kith_drops_total{instance="a",reason="unknown_key"}', values: '0 1 2 3x57'}
       - {series: 'kith_drops_total{instance="b",reason="unknown_key"}', values: '0+1x60'}
       - {series: 'kith_drops_total{instance="c",reason="unknown_key"}', values: '0+1x60'}
-      - {series: 'kith_members_replaced{instance="a"}', values: '0x60'}
-      - {series: 'kith_members_replaced{instance="b"}', values: '0x60'}
-      - {series: 'kith_members_replaced{instance="c"}', values: '0x60'}
       - {series: 'kith_problems{instance="a",code="unknown_key",severity="note"}', values: '1x13'}
       - {series: 'kith_problems{instance="c",code="unknown_key",severity="note"}', values: '1x5 stale 1x6'}
     alert_rule_test:

@@ -37,12 +37,8 @@ groups:
           summary: "{{ $value }} hosts of {{ $labels.cluster }} report {{ $labels.code }}: kith status --all names them"
 
       - alert: KithMemberFailed
-        # This equals kith_members_absent{reason="failed"}, in terms that each older kithd has too.
         expr: >
-          max by (cluster) (
-            (kith_members{state="failed"} - on (instance) kith_members_offline - on (instance) kith_members_replaced
-             or on (instance) kith_members{state="failed"} - on (instance) kith_members_offline
-             or on (instance) kith_members{state="failed"})
+          max by (cluster) (kith_members_absent{reason="failed"}
             * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
         for: 15m
         annotations:
@@ -127,12 +123,8 @@ groups:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
 
       - alert: KithExpiryNear
-        # The fixed times serve a kithd that is too old to have kith_expiry_near.
         expr: >
-          min by (cluster, kind) (
-            ((kith_next_expiry_timestamp_seconds - time() and kith_expiry_near == 1)
-             or (kith_next_expiry_timestamp_seconds{kind!="ticket"} - time() < 14 * 86400 unless kith_expiry_near)
-             or (kith_next_expiry_timestamp_seconds{kind="ticket"} - time() < 86400 unless kith_expiry_near))
+          min by (cluster, kind) ((kith_next_expiry_timestamp_seconds - time() and kith_expiry_near == 1)
             * on (instance) group_left (cluster) instance:kith_node_info:unique)
         annotations:
           summary: "a {{ $labels.kind }} in {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}: kith status names it"
@@ -160,12 +152,10 @@ groups:
 
       - alert: KithStrangers
         # The range is shorter than the wait, so that one burst raises no alert. The counter includes hosts
-        # that return with the former key, and the status does not. A kithd without kith_members_replaced
-        # is too old to export its status.
+        # that return with the former key, and the status does not.
         expr: >
           rate(kith_drops_total{reason="unknown_key"}[4m]) > 0
-          unless on (instance) (kith_members_replaced
-            unless on (instance) max_over_time(kith_problems{code="unknown_key"}[4m]))
+          and on (instance) max_over_time(kith_problems{code="unknown_key"}[4m])
         for: 10m
         annotations:
           summary: "{{ $labels.instance }} receives packets with an unknown cluster key: kith status shows the sender"
