@@ -10,7 +10,8 @@
 # It takes the packages of deb-build.sh if that has run.
 
 . "${top_srcdir:?}/tests/install/lib.sh"
-: "${cache:?}" "${work:?}" "${tap_failed:?}"
+. "$top_srcdir/contrib/dist/previous.sh"
+: "${previous:?}" "${cache:?}" "${work:?}" "${tap_failed:?}"
 
 install='apt-get install -y --no-install-recommends'
 chosen='./kithd_*.deb ./kith_*.deb ./lib*.deb'
@@ -26,8 +27,8 @@ make_newer() {
 	done
 }
 
-build_first_release() {
-	git -C "$top_srcdir" archive --prefix=old/ d834cd7 | tar -x -C "$work" && cd "$work/old" &&
+build_previous() {
+	unpack_previous "$work/old" && cd "$work/old" &&
 		autoreconf -fi && ./configure --prefix="$old" CFLAGS=-O0 && make -j"${jobs:-2}" install
 }
 
@@ -425,12 +426,11 @@ check "but spares an authority file" on b '
 	kith leave; flock /var/lib/kith/lock true; touch /etc/kith/prod.authority; apt-get purge -y kithd
 	test "$(ls /etc/kith)" = prod.authority -a ! -e /var/lib/kith'
 
-# ---- the first release
+# ---- the previous release, installed from source
 
-old=$cache/first-release
-[ -d "$old" ] || need "the first release builds" build_first_release
+old=$cache/installed-$previous
+[ -d "$old" ] || need "the previous release builds" build_previous
 cp -a "$old" "$work/a/opt/old"
-cp -L "$(cc -print-file-name=libinih.so.1)" "$(cc -print-file-name=libcares.so.2)" "$work/a/opt/old/lib"
 need "it writes a state directory as root" on a '
 	export PATH=/opt/old/bin:/opt/old/sbin:$PATH LD_LIBRARY_PATH=/opt/old/lib KITH_SOCKET=/root/old.sock
 	kith init old --state /var/lib/kith --config /etc/kith

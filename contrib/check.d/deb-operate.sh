@@ -4,16 +4,17 @@
 # Runs a cluster by the manual, on fresh hosts with packages, systemd and ssh. Each operator's step
 # is read from its page. After the README's two hosts, four hosts are made ready for production, a
 # second zone joins, the first host is lost, replaced and removed, another is retired, and two more
-# are provisioned. At last, three hosts of commit 30756b4 are upgraded under lookups.
+# are provisioned. At last, three hosts of the previous release are upgraded under lookups.
 #
 # As on a cloud image, root cannot log in, and the user ops has sudo. Nor does sshd forward anything.
 #
 # It takes the packages of deb-build.sh if that has run.
 
 . "${top_srcdir:?}/tests/install/lib.sh"
+. "$top_srcdir/contrib/dist/previous.sh"
 : "${cache:?}" "${work:?}" "${tap_failed:?}"
 
-release=30756b4
+release=${previous:?}
 version=$(sed -n 's/^AC_INIT(.kith., .\(.*\).)$/\1/p' "$top_srcdir/configure.ac")
 addresses='web-1:1 web-2:2 web-3:3 web-4:4 web-5:5 web-6:6 web-7:7 db-1:11 a:21 b:22 admin:99'
 first='web-1 web-2 web-3 web-4'
@@ -231,11 +232,11 @@ check "web-5 was admitted once" on admin 'test "$(kith issued | grep -c web-5)" 
 
 [ "$tap_failed" -eq 0 ] || diag "$(on web-2 'kith status; journalctl -u kithd -n 40' 2>&1)"
 
-# ---- a rolling upgrade from the earlier release
+# ---- a rolling upgrade from the previous release
 
 [ -d "$cache/$release" ] || need "the packages of $release build" build_release
 mkdir "$work/fresh/root/old"
-cp "$cache/$release"/*.deb "$work/fresh/root/old"
+cp "$cache/$release"/*.deb "$cache/$release"/optional/*.deb "$work/fresh/root/old"
 need "apt downloads their dependencies" prepare fresh 'apt-get install -d /root/old/*.deb'
 old='old-1 old-2 old-3'
 for host in $old; do
@@ -247,8 +248,6 @@ need "old-1 installs every package of $release" on old-1 'apt install ./old/*.de
 for host in old-2 old-3; do
 	need "$host installs four" on "$host" 'cd old; apt install ./kith_* ./kithd_* ./libkith0_* ./libnss-*'
 done
-check "an admission over ssh asks for newer packages" on admin '
-	not kith admit old-2 --ssh 192.0.2.32 2>log; grep "packages of this release" log'
 need "they form a cluster" on old-1 'kith init old; systemctl start kithd
 	for n in 2 3; do kith admit old-$n | ssh 192.0.2.3$n "sudo kith join - && sudo systemctl start kithd"; done'
 for host in $old; do
@@ -282,7 +281,7 @@ for host in $old; do
 	tail -n 1 "$work/$host.lookups"
 	check "no member failed there" on "$host" 'journalctl -u kithd >journal; not grep member.failed journal'
 done
-check "the upgrade starts the renewal timer" on old-2 'systemctl is-active kith-renew.timer'
+check "the renewal timer runs after the upgrade" on old-2 'systemctl is-active kith-renew.timer'
 check "an upgraded host takes a renewer" on old-1 'kith admit old-2 --ssh 192.0.2.32 --renewer
 	ssh 192.0.2.32 "sudo test -s /var/lib/kith-renew/renewer.authority && sudo systemctl start kith-renew"'
 done_testing

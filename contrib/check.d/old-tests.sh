@@ -3,11 +3,10 @@
 #
 # old-tests.sh [SCRIPT...]: runs the last release's unchanged scripts of tests/cli, tests/daemon and tests/api
 # against this build, or only the named ones. They notice a change that was made together with its test.
-# old-tests.expected lists the failures that are intended. After a release, set its commit here and empty
-# that list.
+# old-tests.expected lists the failures that are intended.
 
-release=447b623a
-top=${top_srcdir:?}
+. "${top_srcdir:?}/contrib/dist/previous.sh"
+top=$top_srcdir
 old=$top/build-check-old-tests
 
 list_scripts() {
@@ -18,11 +17,7 @@ list_scripts() {
 	done
 }
 
-if ! git -C "$top" cat-file -e "$release^{commit}"; then
-	echo "commit $release is missing: use a full clone, or run git fetch --unshallow" >&2
-	exit 99
-fi
-rm -rf "$old" && mkdir "$old" && git -C "$top" archive $release | tar -x -C "$old" || exit 99
+rm -rf "$old" && unpack_previous "$old" || exit 99
 cd "${top_builddir:?}" || exit 99
 make -s -j"${jobs:?}" tests/api/model tests/api/views tests/api/router tests/support/crowd || exit 99
 only=$*

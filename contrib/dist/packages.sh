@@ -33,7 +33,6 @@ full="clang libclang-rt-dev llvm valgrind chromium dnsperf wrk git
 	$deb debootstrap lintian podman crun catatonit btrfs-progs iptables"
 full="$full nebula wireguard-go wireguard-tools"
 command -v javac >/dev/null || full="$full default-jdk-headless"
-full="$full libinih-dev libc-ares-dev" # for earlier releases
 command -v npm >/dev/null || full="$full npm" # which may well be here and not be Debian's
 ports="libcmocka-dev dpkg-dev qemu-user gcc-arm-linux-gnueabihf gcc-aarch64-linux-gnu gcc-s390x-linux-gnu
 	git xz-utils iproute2 procps python3 debootstrap podman crun $archive"

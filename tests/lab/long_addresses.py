@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Runs real clients in the set-ups of addresses/table.py, and compares a build with earlier releases."""
+"""Runs real clients in the set-ups of addresses/table.py, and compares a build with other releases."""
 
 import argparse
 import fnmatch

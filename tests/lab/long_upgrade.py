@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: ISC
 """Upgrades a cluster of $OLD_KITHD host by host, and downgrades it again, under DNS lookups.
 
-Every lookup must list every instance. A host is not asked while its own kithd is down.
+Every lookup must list every instance, and all hosts must be healthy after each step.
+A host is not asked while its own kithd is down.
 """
 
 import ctypes
@@ -58,6 +59,8 @@ def replace(lab, host, lookups):
     host.start()
     lookups.until(lambda: host.name in lab.views([host])[host], down=host)
     lookups.until(lambda: host.stats("node.rounds") >= ROUNDS and lab.all_see_all())
+    states = {other.name: other.kith("status")["state"] for other in lab.hosts}
+    check(f"after {host.name}, all hosts are healthy", set(states.values()) == {"healthy"}, states)
 
 
 def upgrade_and_back(lab):

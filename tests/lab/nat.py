@@ -12,10 +12,11 @@ from pathlib import Path
 from agents import build, kith
 from harness import check_none, skip
 from internet import Computer, Internet
-from lab import BOUND_S, BUILD, KITH, KITHD, check, say, scene, until, wait_for
+from lab import BOUND_S, BUILD, KITH, KITHD, becomes_true, check, say, scene, until, wait_for
 
 HOME, HOME_6 = "192.168.1.", "fd00:1::"
 SHORT_TIMEOUT_S = 20
+STAR_HUBS = 3
 
 
 class Member(Computer):
@@ -60,6 +61,12 @@ def wait_none(faults, claim):
         say(faults())
 
 
+def stays_whole(lab, seconds):
+    took_s = becomes_true(lambda: not lab.all_see_all(), seconds, gap_s=1)
+    if not check(f"all running members stay alive in every view for {seconds} s", took_s is None):
+        lab.tell()
+
+
 def reachable(lab, viewer):
     return {host.name for host in lab.running() if host.is_public or host.site is viewer.site}
 
@@ -78,7 +85,30 @@ def no_failure(lab, *besides):
                       if not any(f" node={host.name} " in line for host in besides)))
 
 
+def restart_each(lab, hosts, program, settings):
+    for host in hosts:
+        host.stop()
+        host.program, host.settings = program, settings
+        host.start()
+        host.succeeds(f"{host.name} is ready again", "wait", "ready")
+        named = host.named()
+        check("its first answer names all instances", named == reachable(lab, host), named)
+        lab.wait_all(BOUND_S, "all see it")
+        stays_whole(lab, 4)
+
+
 # ---- networks
+
+
+def star(lab, program):
+    """The first hosts are the hubs, and every other host has a home of its own."""
+    centre = lab.net.routed("192.0.2.")
+    for host in lab.hosts:
+        is_hub = host.index <= STAR_HUBS
+        host.enter(centre if is_hub else lab.net.home(HOME, has_random_ports=True), host.index)
+        host.program = program
+    form(lab, lab.hosts, lab.hosts[:STAR_HUBS])
+    stays_whole(lab, 20)
 
 
 def homes_and_clouds(lab):

@@ -13,7 +13,7 @@ from networks.wiring import Machine, Router
 
 ROUNDS_BEFORE = 6  # for a release that tests ports without a lookup
 ROUNDS_BETWEEN = 10  # for the tests that the first lookups cause, and for the proxies to follow them
-ETCD_REPEATS = 6  # these outlast 1.4.0's doubling waits between the tests of a closed port
+ETCD_REPEATS = 6  # these outlast the waits between the tests of a closed port
 
 
 def reaches(setup, family):

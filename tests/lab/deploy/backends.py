@@ -85,7 +85,6 @@ class Backend(Machine):
 
 class Drain(Backend):
     title = "With a drain"
-    upgrade_within_s = 3  # the undrain of 1.2.0 cannot wait
 
     def command(self):
         return "srv/web/current/webd"

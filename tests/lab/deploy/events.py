@@ -16,9 +16,7 @@ from lab import BOUND_S
 
 CONDITIONS = ["steady", "restart", "upgrade"]  # of kithd
 HELD_MS = 5000
-# A package replaces the programs before it restarts kithd. Without that gap, the kith run of 1.2.0 could
-# start while the kithd of 1.2.0 stops, and would then end its program.
-UNPACK_S = 1
+UNPACK_S = 1  # a package replaces the programs before it restarts kithd
 
 
 class Site:

@@ -71,8 +71,7 @@ async def play(lab, plan, proxies):
 
 
 def run_plan(plan, proxies):
-    families = "4" if plan.condition == "upgrade" else "46"
-    with Lab(hosts=4, families=families, cluster=False, conf="[http]\nlisten = 127.0.0.1:8500\n") as lab:
+    with Lab(hosts=4, families="46", cluster=False, conf="[http]\nlisten = 127.0.0.1:8500\n") as lab:
         for host, name in zip(lab.hosts, ["proxy", "web-1", "web-2", "web-3"]):
             host.name = name
             add_other_cards(host)
