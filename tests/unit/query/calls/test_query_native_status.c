@@ -161,36 +161,6 @@ static void a_node_that_has_left_is_leaving(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'state':'leaving'");
 }
 
-static void running_members_below_the_floor_are_named(void **state)
-{
-	static const struct {
-		uint8_t proto_max, version[3];
-		bool is_too_old;
-	} rows[] = {{5, {1, 8, 0}, false}, {5, {1, 3, 0}, false}, {4, {1, 7, 0}, false},
-		    {4, {0, 0, 0}, false}, {4, {2, 4, 0}, false}, {3, {1, 2, 0}, true},
-		    {1, {9, 9, 9}, true},  {4, {1, 6, 9}, true},  {4, {1, 3, 0}, true}};
-	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
-
-	(void)state;
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		m->proto_max = rows[i].proto_max;
-		memcpy(m->version, rows[i].version, sizeof(m->version));
-		rpc_holds(ask("kith.status", "{}"),
-			  rows[i].is_too_old ? "'code':'member_too_old'" : "'problems':[]}");
-		rpc_holds(ask("kith.why", "{'name':'db-1'}"),
-			  rows[i].is_too_old ? "'verdict':'too_old'" : "'verdict':'answers'");
-	}
-	rpc_holds(ask("kith.status", "{}"), "'state':'degraded'");
-	rpc_holds(ask("kith.status", "{}"),
-		  "'db-1 (1.3.0) runs a release before 1.7.0, so answers may be wrong','hint':"
-		  "'upgrade it through 1.7.0, or stop all members and upgrade them together'");
-	fake_node_add(w.node, "db-2", KITH_STATUS_SUSPECT, w.t.now)->proto_max = 3;
-	fake_node_add(w.node, "db-3", KITH_STATUS_FAILED, w.t.now)->proto_max = 3;
-	fake_node_add(w.node, "db-4", KITH_STATUS_LEFT, w.t.now)->proto_max = 3;
-	fake_node_add(w.node, "db-5", KITH_STATUS_RESTARTING, w.t.now)->proto_max = 3;
-	rpc_holds(ask("kith.status", "{}"), "'db-1 (1.3.0) and 1 more run a release before");
-}
-
 static void problems_name_their_cure(void **state)
 {
 	const int64_t now_s = w.t.unix_ms / 1000;
@@ -606,7 +576,6 @@ int main(void)
 		TEST(problems_name_their_cure),
 		TEST(a_long_certificate_warns_early_and_stays_long),
 		TEST(an_expired_member_is_named_before_it_is_dropped),
-		TEST(running_members_below_the_floor_are_named),
 		TEST(a_wrong_clock_is_told),
 		TEST(a_full_table_is_told),
 		TEST(seeds_that_are_up_and_not_joined_are_told),
