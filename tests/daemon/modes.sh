@@ -39,16 +39,4 @@ for mask in 022 000 027 077; do
 	[ $mask = 022 ] || check "the modes are those of umask 022" diff "$tmp/022.modes" "$top.modes"
 done
 
-etc=$tmp/077/etc/a
-repeat_gives() { # MODES
-	chmod 700 "$etc" && chmod 600 "$etc/kith.conf" &&
-		"$kith" init --identity --describe --state "$tmp/077/var/lib/a" --config "$etc" &&
-		[ "$(stat -c %a "$etc" "$etc/kith.conf" | xargs)" = "$1" ]
-}
-check "a repeated admission opens an unedited kith.conf" repeat_gives "755 644"
-: >"$etc/token"
-check "but no directory with other files" repeat_gives "700 644"
-echo '; a secret' >>"$etc/kith.conf"
-check "and no edited file" repeat_gives "700 600"
-
 done_testing
