@@ -15,4 +15,5 @@ unit_tests += \
 	%D%/base/test_base_rng \
 	%D%/base/test_base_slab \
 	%D%/base/test_base_text \
-	%D%/base/test_base_time
+	%D%/base/test_base_time \
+	%D%/base/test_base_url

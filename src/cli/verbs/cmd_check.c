@@ -2,6 +2,7 @@
 /* `kith check`: how the checks of this host are, and a service that says how it is. */
 #include "cli/verbs/verb.h"
 
+#include "base/url.h"
 #include "cli/rpc/change.h"
 
 #include <errno.h>
@@ -24,17 +25,12 @@ static enum kith_color color_of(const char *health)
 }
 
 /* Omits a URL's credentials and query, because people paste this table into reports. */
-static const char *short_target(const char *target, char out[LINE_MAX_LEN])
+static const char *without_secrets(const char *text, char out[LINE_MAX_LEN])
 {
-	const char *scheme_end = strstr(target, "://"), *host, *at;
+	struct kith_text t;
 
-	if (scheme_end == NULL)
-		return target;
-	host = scheme_end + strlen("://");
-	at = memrchr(host, '@', strcspn(host, "/"));
-	host = at != NULL ? at + 1 : host;
-	snprintf(out, LINE_MAX_LEN, "%.*s://%.*s", (int)(scheme_end - target), target,
-		 (int)strcspn(host, "?"), host);
+	kith_text_init(&t, out, LINE_MAX_LEN);
+	kith_url_add_without_secrets(&t, text);
 	return out;
 }
 
@@ -60,7 +56,9 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 	memcpy(line, output, len);
 	line[len] = '\0';
 	if (has_short_target) {
-		cells[4] = short_target(cells[6], target);
+		cells[4] = without_secrets(cells[6], target);
+		without_secrets(output, line);
+		line[strcspn(line, "\r\n")] = '\0';
 		cells[5] = line;
 	}
 	kith_table_row(t, color_of(health), cells);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Makes a service's note from a check's output. Every member sees the note, and each change of it
- * is gossiped, so it should name the failure and stay the same while the failure does. */
+ * is gossiped, so it should name the failure, stay the same while the failure does, and hold no
+ * secret. */
 #include "query/services/check.h"
 
-#include "base/text.h"
+#include "base/url.h"
 #include <string.h>
 
 static bool starts_with(const char *p, const char *prefix)
@@ -62,27 +63,42 @@ static const char *skip_elapsed(const char *p)
 	return starts_with(unit, " milliseconds") ? unit + strlen(" milliseconds") : p;
 }
 
-void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)
+static void copy_first_line(char *line, size_t size, const char *output)
 {
 	const char *p = skip_progress(skip_blanks(output));
 	bool joins_lines = false;
 	size_t len = 0;
 
-	while (len < KITH_SERVICE_NOTE_MAX) {
+	while (len + 1 < size) {
 		const bool is_line_end = *p == '\n' || *p == '\r';
 
 		/* The first line of indented JSON is only a bracket. */
-		joins_lines |= is_line_end && len == 1 && (note[0] == '{' || note[0] == '[');
+		joins_lines |= is_line_end && len == 1 && (line[0] == '{' || line[0] == '[');
 		if (is_line_end && joins_lines) {
 			p = skip_blanks(p);
 			continue;
 		}
 		if (((unsigned char)*p < ' ' && *p != '\t') || *p == 0x7f)
 			break;
-		note[len++] = (char)(*p == '\t' ? ' ' : *p);
+		line[len++] = (char)(*p == '\t' ? ' ' : *p);
 		p = skip_elapsed(skip_escapes(p + 1));
 	}
-	for (char next = *p; len > 0 && ((unsigned char)next & 0xC0) == 0x80;)
-		next = note[--len];
+	line[len] = '\0';
+}
+
+/* The line is cut last, because only the '@' after a password reveals it as one. */
+void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output)
+{
+	char line[KITH_CHECK_OUTPUT_MAX + 1], clean[KITH_SERVICE_NOTE_MAX + 2];
+	struct kith_text t;
+	size_t len;
+
+	copy_first_line(line, sizeof(line), output);
+	kith_text_init(&t, clean, sizeof(clean));
+	kith_url_add_without_secrets(&t, line);
+	len = t.len < KITH_SERVICE_NOTE_MAX ? t.len : KITH_SERVICE_NOTE_MAX;
+	while (len > 0 && ((unsigned char)clean[len] & 0xC0) == 0x80)
+		len--;
+	memcpy(note, clean, len);
 	note[kith_text_is_line(note, len) ? len : 0] = '\0';
 }

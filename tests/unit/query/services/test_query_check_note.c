@@ -34,9 +34,31 @@ static void a_note_names_the_failure(void **state)
 	}
 }
 
+#define TEN "0123456789"
+#define LONG TEN TEN TEN TEN TEN TEN TEN TEN TEN
+
+static void a_note_loses_the_secrets_of_urls(void **state)
+{
+	static const char *const rows[][2] = {
+		{"--12:00:00--  http://u:*password*@h/up?token=s\nmore",
+		 "--12:00:00--  http://h/up"},
+		{"http://u:p" LONG "@h/?" LONG " is down", "http://h/ is down"},
+		{"http:\033[1m//u:p\033[m@h/?\033[1ms", "http://h/"},
+		{"{\n \"url\": \"http://u:p@h/?s\"\n}", "{\"url\": \"http://h/\"}"},
+	};
+	char note[KITH_SERVICE_NOTE_MAX + 1];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		kith_check_note(note, rows[i][0]);
+		assert_string_equal(note, rows[i][1]);
+	}
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(a_note_names_the_failure)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(a_note_names_the_failure),
+					   cmocka_unit_test(a_note_loses_the_secrets_of_urls)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
