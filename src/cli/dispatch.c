@@ -180,7 +180,7 @@ static enum kith_exit help(struct kith_cli *c, char *name, char *subcommand)
 	return kith_verb_help.run(c, &args);
 }
 
-static enum kith_exit run(struct kith_cli *c, int argc, char **argv)
+static enum kith_exit run(struct kith_cli *c, int argc, char **argv, char **secrets)
 {
 	struct kith_args args = {.given_count = 0};
 	const struct kith_verb *verb;
@@ -196,6 +196,8 @@ static enum kith_exit run(struct kith_cli *c, int argc, char **argv)
 	if (at < argc)
 		got = kith_args_after(c, &args, argc, argv, at, verb->flags,
 				      verb->operands == KITH_OPERANDS_COMMAND);
+	if (got == KITH_EXIT_YES)
+		got = kith_define_hide_secrets(c, &args, secrets);
 	if (got == KITH_EXIT_YES)
 		got = apply(c, &args);
 	if (got != KITH_EXIT_YES)
@@ -230,8 +232,10 @@ int kith_cli_run(int argc, char **argv, FILE *out, FILE *err)
 		.timeout_ms = TIMEOUT_MS,
 		.json = wants_json(argc, argv),
 	};
-	enum kith_exit got = run(&c, argc, argv);
+	char *secrets = NULL;
+	enum kith_exit got = run(&c, argc, argv, &secrets);
 
+	free(secrets);
 	kith_cli_report(&c);
 	if (!c.json && c.failure.exit != KITH_EXIT_YES)
 		kith_init_system_amend(&c, err, 6, c.failure.hint);

@@ -25,7 +25,7 @@ enum { KITH_ARGS_FLAGS_MAX = 128 };
 struct kith_args {
 	struct {
 		const struct kith_flag *flag;
-		const char *value; /* borrowed from argv; NULL if it takes none */
+		char *value; /* borrowed from argv; NULL if it takes none */
 	} given[KITH_ARGS_FLAGS_MAX];
 	unsigned given_count;
 	char **operands; /* borrowed from argv; the verb's, without its name */

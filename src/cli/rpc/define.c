@@ -2,6 +2,8 @@
 #include "cli/rpc/define.h"
 #include "cli/common/text.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum kith_exit kith_define_read(struct kith_cli *c, const char *what, const char *text,
@@ -22,6 +24,37 @@ enum kith_exit kith_define_read(struct kith_cli *c, const char *what, const char
 				     "%s: '%s' is not NAME or NAME:PORT", what, text);
 	memcpy(name, text, len);
 	name[len] = '\0';
+	return KITH_EXIT_YES;
+}
+
+static bool is_secret(const struct kith_flag *flag)
+{
+	for (int id = 0; id < KITH_FIELD_COUNT; id++)
+		if (kith_fields[id].flag != NULL && strcmp(kith_fields[id].flag, flag->name) == 0)
+			return kith_field_is_secret((enum kith_field_id)id);
+	return false;
+}
+
+enum kith_exit kith_define_hide_secrets(struct kith_cli *c, struct kith_args *a, char **copies)
+{
+	size_t size = 1;
+	char *next;
+
+	for (unsigned i = 0; i < a->given_count; i++)
+		size += is_secret(a->given[i].flag) ? strlen(a->given[i].value) + 1 : 0;
+	next = *copies = malloc(size);
+	if (next == NULL)
+		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot copy the command line");
+	for (unsigned i = 0; i < a->given_count; i++) {
+		char *shown = a->given[i].value;
+
+		if (!is_secret(a->given[i].flag))
+			continue;
+		size = strlen(shown) + 1;
+		a->given[i].value = memcpy(next, shown, size);
+		memset(shown, 'x', size - 1);
+		next += size;
+	}
 	return KITH_EXIT_YES;
 }
 

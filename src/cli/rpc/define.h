@@ -26,6 +26,9 @@ enum kith_exit kith_define_read(struct kith_cli *c, const char *what, const char
 /* Writes them into a map that is open; port 0: none. USAGE: one of them is none. */
 enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, const char *name,
 				 unsigned long port, struct kith_writer *w);
+/* Overwrites the secrets of checks in the command line, which every user can read, and points `a` at
+ * copies. The caller frees *copies after its last use of `a`. */
+enum kith_exit kith_define_hide_secrets(struct kith_cli *c, struct kith_args *a, char **copies);
 /* Warns of each check that a later flag of its kind replaces. */
 void kith_define_warn(struct kith_cli *c, const struct kith_args *a);
 /* What it is told apart by: --id, or the name. */

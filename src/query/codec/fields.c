@@ -15,6 +15,12 @@ const struct kith_field kith_fields[KITH_FIELD_COUNT] = {
 };
 /* clang-format on */
 
+bool kith_field_is_secret(enum kith_field_id id)
+{
+	return id == KITH_FIELD_CHECK_HTTP || id == KITH_FIELD_CHECK_EXEC ||
+	       id == KITH_FIELD_CHECK_HEADER || id == KITH_FIELD_CHECK_BODY;
+}
+
 static bool is_given(struct kith_field_source source, enum kith_field_id id)
 {
 	struct kith_field_value v;

@@ -146,6 +146,8 @@ void kith_fields_write(struct kith_writer *w, struct kith_field_source source);
 bool kith_fields_have_check(struct kith_field_source source);
 /* Returns a field that is given although none of its `kinds` is, or NULL. */
 const struct kith_field *kith_fields_unused(struct kith_field_source source);
+/* Returns true if the value may hold a secret, which neither the log nor the process list may show. */
+bool kith_field_is_secret(enum kith_field_id id);
 /* Returns the argument that carries the field's value. */
 const char *kith_field_argument(const struct kith_field *f);
 /* If the error `message` begins by naming `argument`, returns the rest, otherwise NULL. */
