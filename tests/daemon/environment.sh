@@ -22,6 +22,8 @@ with KITHD_LOG_LEVEL=
 claim_exit "an empty variable leaves a single value" 0 "level = error"
 with 'KITHD_NODE_TAG=a=1\,2, b=3,'
 claim_exit "commas separate a list" 0 "set tag = a=1,2 ; KITHD_NODE_TAG tag = b=3 ; KITHD_NODE_TAG absence"
+with 'KITHD_NODE_TAG=place=rack 7 ;row 2'
+claim_exit "a value that would read back cut is not printed" 78 "KITHD_NODE_TAG: tag: 'place=rack 7 ;row 2' cannot"
 with KITHD_NODE_TAG=
 claim_exit "an empty variable clears a list" 0 ";tag = ; not set"
 with KITHD_TIMING_RESTART_GRACE=10x

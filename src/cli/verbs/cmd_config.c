@@ -249,8 +249,9 @@ static bool read_setting(char *line, struct setting *s)
 	text = trim(equals + 1);
 	if (strcmp(s->key, "check.exec") != 0)
 		text = kith_ini_unquote(text);
-	s->value = unset ? NULL : text;
 	s->origin = origin != NULL ? trim(origin + 2) : NULL;
+	unset |= s->origin != NULL && strcmp(s->origin, "not set") == 0; /* a cleared default */
+	s->value = unset ? NULL : text;
 	return true;
 }
 

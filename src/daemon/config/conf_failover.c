@@ -149,7 +149,7 @@ const struct kith_failover *kith_conf_failovers(const struct kith_conf *c, uint3
 	return c->failovers;
 }
 
-void kith_conf_print_failovers(const struct kith_conf *c, FILE *out)
+void kith_conf_print_failovers(const struct kith_conf *c, struct kith_conf_printer *p)
 {
 	char text[KITH_FAILOVER_TEXT_SIZE];
 
@@ -157,14 +157,13 @@ void kith_conf_print_failovers(const struct kith_conf *c, FILE *out)
 		const struct kith_conf_failover_origin *origin = &c->failover_origins[i];
 		const struct kith_failover *list = &c->failovers[i];
 
-		fprintf(out, "\n[%s.%s]\n", prefix, list->name);
+		fprintf(p->out, "\n[%s.%s]\n", prefix, list->name);
 		for (uint32_t k = 0; k < list->count; k++) {
 			const struct kith_conf_value value = {.file = origin->file,
 							      .line = origin->lines[k]};
 
-			kith_setting_print(kith_failover_option.key,
-					   kith_failover_text(&list->entries[k], text), &value,
-					   out);
+			kith_setting_print(p, &kith_failover_option, kith_failover_option.key,
+					   kith_failover_text(&list->entries[k], text), &value);
 		}
 	}
 }

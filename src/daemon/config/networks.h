@@ -12,7 +12,7 @@ struct kith_networks {
 
 struct kith_monitors {
 	struct kith_networks networks;
-	/* Loopback sees no secrets. A reload cannot close the port, so it never clears this. */
+	/* Loopback counts as a monitor. A reload cannot close the port, so it never clears this. */
 	bool limits_loopback;
 };
 

@@ -337,6 +337,17 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 	return "of an unknown type";
 }
 
+const char *kith_option_quote(const struct kith_option *o, const char *text,
+			      char out[KITH_OPTION_QUOTE_SIZE])
+{
+	const char *rest;
+
+	if (kith_field_is_secret(kith_service_option_find(o->key, &rest)))
+		return "the value";
+	snprintf(out, KITH_OPTION_QUOTE_SIZE, "'%.80s%s'", text, strlen(text) > 80 ? "..." : "");
+	return out;
+}
+
 int kith_option_value(const struct kith_option *o, const char *text, int64_t *number, char *wrong,
 		      size_t wrong_size)
 {
@@ -344,16 +355,17 @@ int kith_option_value(const struct kith_option *o, const char *text, int64_t *nu
 	const char *sentence = judge_text(o, text, &v);
 
 	if (sentence != NULL) {
-		const char *more = strlen(text) > 80 ? "..." : "";
+		char quote[KITH_OPTION_QUOTE_SIZE];
+		const char *value = kith_option_quote(o, text, quote);
 
 		if (o->type == KITH_TYPE_WORD)
-			snprintf(wrong, wrong_size, "'%.80s%s' is not one of: %s", text, more, sentence);
+			snprintf(wrong, wrong_size, "%s is not one of: %s", value, sentence);
 		else if ((o->type == KITH_TYPE_TEXT || o->type == KITH_TYPE_PATTERN) &&
 			 strlen(text) > (size_t)o->greatest)
-			snprintf(wrong, wrong_size, "'%.80s%s' is too long; use at most %d bytes", text,
-				 more, (int)o->greatest);
+			snprintf(wrong, wrong_size, "%s is too long; use at most %d bytes", value,
+				 (int)o->greatest);
 		else
-			snprintf(wrong, wrong_size, "'%.80s%s' is %s", text, more, sentence);
+			snprintf(wrong, wrong_size, "%s is %s", value, sentence);
 		return -1;
 	}
 	if ((o->type == KITH_TYPE_DURATION || o->type == KITH_TYPE_COUNT) &&

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: ISC */
+#include "base/rng.h"
 #include "daemon/config/conf.h"
 #include "support/tmpdir.h"
 #include <setjmp.h>
@@ -218,7 +219,7 @@ static void printed_with_origins(void **state)
 	(void)state;
 	tmpdir_write(&dir, "kith.conf", "[node]\nname = web-1\ntag = a=1\n");
 	assert_int_equal(load_with(overrides, 1), 0);
-	kith_conf_print(conf, f);
+	assert_int_equal(kith_conf_print(conf, f, &report), 0);
 	fclose(f);
 	snprintf(line, sizeof line, "\nname = web-1                             ; %s:2\n", main_file);
 	assert_non_null(strstr(text, line));
@@ -239,10 +240,94 @@ static void printed_with_origins(void **state)
 	free(text);
 }
 
+/* Replaces the configuration by its printed form, which must be the same. Returns false if that is
+ * refused. */
+static bool reads_back(void)
+{
+	struct kith_conf *first = conf;
+	char *text = NULL;
+	size_t len;
+	FILE *f = open_memstream(&text, &len);
+	const int code = kith_conf_print(conf, f, &report);
+
+	fclose(f);
+	assert_int_equal(code, len > 0 ? 0 : 78);
+	tmpdir_write(&dir, "kith.conf", text);
+	free(text);
+	if (code != 0)
+		return false;
+	conf = NULL;
+	assert_int_equal(load(), 0);
+	for (int i = 0; i < KITH_OPTION_COUNT; i++)
+		assert_true(kith_conf_same(first, conf, (enum kith_option_id)i));
+	kith_conf_free(&first);
+	return true;
+}
+
+static void what_no_file_can_hold_is_not_printed(void **state)
+{
+	(void)state;
+	assert_int_equal(load_with((const char *[]){"node.tag=place=rack 7 ;row 2"}, 1), 0);
+	assert_false(reads_back());
+	assert_string_equal(mistakes(),
+			    "command line: tag: 'place=rack 7 ;row 2' cannot be written in kith.conf; "
+			    "' ;' starts a comment there, so remove that blank\n");
+}
+
+static void a_cleared_list_reads_back_empty(void **state)
+{
+	(void)state;
+	assert_int_equal(load_with((const char *[]){"dns.listen="}, 1), 0);
+	assert_true(reads_back());
+	assert_int_equal(kith_conf_count(conf, KITH_OPTION_DNS_LISTEN), 0);
+}
+
+static void a_full_line_reads_back(void **state)
+{
+	char file[4200];
+
+	(void)state;
+	for (int len = 4070; len <= 4085; len++) {
+		snprintf(file, sizeof file, "[service.a]\ncheck.exec=%0*d\n", len, 0);
+		tmpdir_write(&dir, "kith.conf", file);
+		assert_int_equal(load(), 0);
+		assert_true(reads_back());
+		assert_int_equal(strlen(kith_conf_service_text(kith_conf_service_at(conf, 0),
+							       KITH_FIELD_CHECK_EXEC, 0)), len);
+	}
+}
+
+static void any_value_reads_back_or_is_refused(void **state)
+{
+	static const char alphabet[] = "aa  ;;#=:[\"'";
+	unsigned counts[2] = {0};
+	struct kith_rng rng;
+
+	(void)state;
+	kith_rng_init(&rng, (const uint8_t[16]){1});
+	for (int i = 0; i < 600; i++) {
+		char setting[32] = "node.tag=";
+		size_t len = strlen(setting);
+
+		for (uint32_t left = 2 + kith_rng_below(&rng, 6); left > 0; left--)
+			setting[len++] = alphabet[kith_rng_below(&rng, sizeof alphabet - 1)];
+		setting[len - 2] = '=';
+		tmpdir_write(&dir, "kith.conf", "");
+		kith_report_clear(&report);
+		if (load_with((const char *[]){setting}, 1) == 0)
+			counts[reads_back()]++;
+	}
+	assert_true(counts[false] > 0 && counts[true] > counts[false]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(nothing_is_all_defaults, setup, teardown),
+		cmocka_unit_test_setup_teardown(what_no_file_can_hold_is_not_printed, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_cleared_list_reads_back_empty, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_full_line_reads_back, setup, teardown),
+		cmocka_unit_test_setup_teardown(any_value_reads_back_or_is_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(later_files_win, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_command_line_wins, setup, teardown),
 		cmocka_unit_test_setup_teardown(all_mistakes_at_once, setup, teardown),

@@ -272,7 +272,7 @@ static void printed_and_read_again(void **state)
 	tmpdir_write(&dir, "kith.conf", "[service.web]\nport = 1\ntag = a b\nmeta.x = 1\nport.y = 2\nmeta.z =\n");
 	assert_int_equal(load(NULL), 0);
 	assert_int_equal(kith_services_read(&services, conf, &report), 0);
-	kith_conf_print(conf, f);
+	assert_int_equal(kith_conf_print(conf, f, &report), 0);
 	fclose(f);
 	assert_non_null(strstr(text, "\n[service.web]\nport = 1  "));
 	assert_non_null(strstr(text, "\nport.y = 2  "));
