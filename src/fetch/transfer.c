@@ -202,12 +202,13 @@ static bool add_default_header(struct kith_transfer *t, const char *line)
 	return append(&t->headers, line);
 }
 
-/* A redirect must not carry credentials or the Host header to another server. */
+/* Any header may be a credential, so none follows a redirect to another host. As in curl, the two
+ * that always are one stay with their port and scheme too. */
 static bool is_withheld(const struct kith_transfer *t, const char *line, size_t len)
 {
 	if (starts_with(line, len, "Authorization:") || starts_with(line, len, "Cookie:"))
 		return t->has_left_origin;
-	return t->has_left_host && starts_with(line, len, "Host:");
+	return t->has_left_host;
 }
 
 static bool add_headers(struct kith_transfer *t)
