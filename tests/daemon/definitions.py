@@ -23,6 +23,7 @@ from interop import BUILD, PATIENCE_S, REGISTER, Daemon, until
 
 HERE = pathlib.Path(__file__).parent
 NAME = "app.test"  # the only name in the servers' certificate
+SEEN_HEADERS = "Host", "Authorization", "Content-Type", "X-Api-Key"
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -36,7 +37,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(int(path[1:]) if query else 302 if hops else 200)
         self.send_header("Location", urllib.parse.unquote(query) or str(hops - 1))
         seen = json.dumps({"method": self.command, "path": path[:40], "body": body[:40], **{
-            name: self.headers.get(name, "")[-40:] for name in ("Host", "Authorization", "Content-Type")}})
+            name: self.headers.get(name, "")[-40:] for name in SEEN_HEADERS}})
         self.send_header("Content-Length", str(len(seen) + ("Cut" in self.headers and bool(query))))
         self.end_headers()
         self.wfile.write(seen.encode())
@@ -88,7 +89,7 @@ class World:
         return self.kithd.ask(path, method="PUT", body=json.dumps(body).encode(), status=status)
 
     def checks(self, service):
-        return self.kithd.json(f"/kith/v1/checks?id={service}")["checks"]
+        return json.loads(self.kith("--json", "check", service))["checks"]
 
     def results(self, *checks):
         """Registers Consul's checks, and returns the health and output of each after its first run."""
@@ -360,6 +361,15 @@ def credentials_stay_with_their_origin(w):
              ({"HTTP": f"{url}/302?to=/end", "Header": {"Cut": ["1"]}}, "passing", "/end"))
 
 
+def headers_stay_with_their_host(w):
+    url, other = f"http://{w.plain}", f"http://localhost{w.plain[9:]}"
+    check = {"Header": {"X-Api-Key": ["key"]}, "TLSSkipVerify": True}
+    home = "/end", f"{url}/end", f"https://{w.secure}/end", f"{other}/302?to={url}/end"
+    away = f"{other}/end", f"{other[5:]}/end", f"{other}/hops/1"
+    w.expect(*(({**check, "HTTP": f"{url}/302?to={to}"}, "passing", f'"X-Api-Key": "{key}"')
+               for key, locations in (("key", home), ("", away)) for to in locations))
+
+
 def a_body_stays_with_its_origin(w):
     post = {"Method": "POST", "Body": "secret"}
     w.expect(*(({**post, "HTTP": f"http://{w.plain}/{code}?to=http://{host}{w.plain[9:]}/end"}, "passing",
@@ -439,16 +449,13 @@ def several_blocks_of_one_map_are_refused(w):
     w.kith("deregister", "a")
 
 
-def only_a_writer_reads_a_body(w):
+def only_the_operator_reads_a_body(w):
     w.kith("register", "x", f"--check-http=http://{w.plain}/", "--check-body=b", "--check-header=A: b")
-    w.kithd.options = [option for option in Daemon.options if "local-changes" not in option]
     w.kithd.kill_and_restart()
-    seen = w.checks("x")[0]
-    del w.kithd.options
-    w.kithd.kill_and_restart()
-    assert "body" not in seen, seen
-    assert (seen["headers"], seen["target"]) == (["A: b"], f"http://{w.plain}/"), seen
-    assert w.checks("x")[0]["body"] == "b"
+    seen, = w.kithd.json("/kith/v1/checks?id=x")["checks"]
+    assert not {"body", "headers", "target"} & set(seen), seen
+    seen, = w.checks("x")
+    assert (seen["body"], seen["headers"], seen["target"]) == ("b", ["A: b"], f"http://{w.plain}/"), seen
     w.kith("deregister", "x")
 
 
@@ -475,13 +482,14 @@ CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          files_are_registered_in_each_style, one_bad_file_changes_nothing,
          a_misplaced_file_is_pointed_to_the_flag,
          credentials_stay_with_their_origin,
+         headers_stay_with_their_host,
          a_body_stays_with_its_origin,
          the_checker_frees_a_request_at_its_exit,
          json_is_not_taken_for_hcl,
          an_import_refuses_a_repeated_check_id,
          a_field_without_effect_is_named,
          several_blocks_of_one_map_are_refused,
-         only_a_writer_reads_a_body,
+         only_the_operator_reads_a_body,
          *definition_files.CASES,
          a_large_import_replays_as_done]
 

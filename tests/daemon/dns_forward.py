@@ -476,7 +476,7 @@ def a_local_network_reads_no_secret_and_changes_nothing(h):
     assert [fetch(guess) for guess in guesses] == [(200, "{}")] * 2
     for route in "/kith/v1/checks", "/v1/agent/health/service/name/db", *guesses:
         assert "hunter2" in fetch(route, Authorization="Bearer sesame")[1]
-        assert "hunter2" in fetch(route, "127.0.0.1")[1]
+        assert "hunter2" not in fetch(route, "127.0.0.1")[1]
     assert fetch("/v1/catalog/services")[0] == 200
     assert fetch("/v1/catalog/services", STRANGER)[0] == 401
     assert fetch("/v1/catalog/services", Host="evil.example")[0] == 403

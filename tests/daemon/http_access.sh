@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# http.monitor hides secrets from local users, and a reload replaces tokens.
+# http.monitor limits local users, and a reload replaces tokens.
 
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}"
@@ -22,6 +22,7 @@ fetch() { # TOKEN PATH [OPTION...]
 }
 change() { fetch "$1" /kith/v1/tags -d '{"set":{"a":"b"}}' -o /dev/null -w '%{http_code}'; }
 hides() { fetch none "$1" -f >"$tmp/body" && ! grep marmalade "$tmp/body"; }
+history_status() { fetch none /kith/v1/history -o /dev/null -w '%{http_code}'; }
 shows() { fetch "$1" /kith/v1/checks | grep -q marmalade; }
 
 cluster a
@@ -35,7 +36,8 @@ start a
 check "the log has the warning too" logged a 'config.warning.*can be guessed'
 http=$(sed -n 's/.* http\.listen .*\(127\.0\.0\.1:[0-9]*\).*/\1/p' "$tmp/a.log")
 fetch short /v1/agent/service/register -X PUT -d '{"Name":"db","Check":{"TTL":"1h","Notes":"marmalade"}}'
-check "loopback reads secrets by default" shows none
+check "loopback reads no secrets by default" hides /kith/v1/checks
+check "but the history" test "$(history_status)" = 200
 
 configure 'monitor = 192.0.2.99/32'
 ask a -q reload
@@ -43,9 +45,10 @@ for route in /kith/v1/checks /v1/agent/checks /v1/health/service/db /v1/agent/se
 	check "with a monitor, $route has no secret" hides "$route"
 done
 check "the token still reads them" shows short
+check "and the history needs it" test "$(history_status)" = 403
 configure
 ask a -q reload
-check "they stay hidden while the port is open" hides /kith/v1/checks
+check "also after a reload, while the port is open" test "$(history_status)" = 403
 
 mv "$tmp/token" "$tmp/old"
 echo a-much-longer-token >"$tmp/token"

@@ -14,7 +14,7 @@ from interop import PATIENCE_S
 SECRET, TOKEN = "marmalade", "a-token-for-this-test"
 LISTENERS = "page.sock", "http.sock", "http-app.sock", "http"
 OWN, REBOUND = "localhost:5485", "news.example:5485"
-CHECKS, DRAIN = "/kith/v1/checks", "/kith/v1/maintenance"
+CHECKS, DRAIN, HISTORY = "/kith/v1/checks", "/kith/v1/maintenance", "/kith/v1/history"
 # kithd does not log its RPC port, so this process takes a loopback address of its own.
 RPC = socket.inet_ntoa((0x7f010000 + os.getpid()).to_bytes(4, "big")), 7373
 
@@ -88,11 +88,13 @@ def a_rebound_name_is_refused(d):
 def an_unverified_browser_sees_no_secret(d):
     """A proxy may replace the rebound name with localhost, and a tunnel on port 80 names no port."""
     for listener, host in ("http", OWN), ("http.sock", OWN), ("http.sock", "news.example"):
-        assert SECRET in d.fetch(listener, host, CHECKS, {})[1]
+        assert (SECRET in d.fetch(listener, host, CHECKS, {})[1]) == (listener == "http.sock")
+        assert d.fetch(listener, host, HISTORY, {})[0] == 200
         for headers in *UNMARKED, LINK:
             status, text = d.fetch(listener, host, CHECKS, headers)
             assert status == 200 and SECRET not in text, (listener, host, headers)
-    assert SECRET in d.fetch("http", OWN, CHECKS, SAME_ORIGIN)[1]
+            assert d.fetch(listener, host, HISTORY, headers)[0] == 403, (listener, host, headers)
+    assert d.fetch("http", OWN, HISTORY, SAME_ORIGIN)[0] == 200
 
 
 def only_reads(d, listener, headers):

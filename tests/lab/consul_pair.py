@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import pathlib
+import tempfile
 
 from compare_answers import enter
 from lab import BOUND_S, BUILD
@@ -15,11 +16,19 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "man" / "kith-consul.7"
 NO_UPDATE_CHECK = {**os.environ, "CHECKPOINT_DISABLE": "1"}
 os.environ["KITH_CHECK"] = os.path.abspath(f"{BUILD}/kith-check")
 
+# kithd shows the output and the notes of checks only to a client with the token.
+TOKEN = "the-token-of-this-test"
+TOKEN_FILE = tempfile.NamedTemporaryFile("w", prefix="kith-token.")
+print(TOKEN, file=TOKEN_FILE, flush=True)
+KITH_CONF = f"[http]\nlisten = 127.0.0.1:{KITH_PORT}\nlocal-changes = yes\ntoken-file = {TOKEN_FILE.name}\n"
+
 Answer = collections.namedtuple("Answer", "status body index is_indented")
 
 
 def ask(host, port, method, path, body=None, headers=None):
     """Returns the answer, with a JSON body decoded. The status is 0 if nothing listens."""
+    if port == KITH_PORT and method == "GET" and path.startswith("/v1/agent/"):
+        headers = {"X-Consul-Token": TOKEN, **(headers or {})}
     enter(host)
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=BOUND_S)
     try:

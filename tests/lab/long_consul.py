@@ -18,7 +18,7 @@ import subprocess
 from urllib.parse import quote, unquote
 
 from consul_differences import LISTED, MAINTENANCE, expected, normalised
-from consul_pair import CONSUL_PORT, KITH_PORT, PAGE, ask, start_consul
+from consul_pair import CONSUL_PORT, KITH_CONF, KITH_PORT, PAGE, ask, start_consul
 from consul_steps import FOREIGN, SECOND_INTERFACE, Episode
 from lab import BOUND_S, KITH, becomes_true, check, run, say, scene, skip, wait_for
 
@@ -227,5 +227,4 @@ def same_requests(lab):
             agent.wait()
 
 
-run(scene([same_requests], hosts=2, families="4",
-          conf=f"[http]\nlisten = 127.0.0.1:{KITH_PORT}\nlocal-changes = yes\n"))
+run(scene([same_requests], hosts=2, families="4", conf=KITH_CONF))

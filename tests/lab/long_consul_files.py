@@ -18,7 +18,7 @@ import shutil
 import subprocess
 
 from compare_answers import enter
-from consul_pair import CONSUL_PORT, KITH_PORT, NO_UPDATE_CHECK, ask, start_consul
+from consul_pair import CONSUL_PORT, KITH_CONF, KITH_PORT, NO_UPDATE_CHECK, ask, start_consul
 from lab import BOUND_S, KITH, check, run, say, scene, skip, wait_for
 
 FILES = int(os.environ.get("FILES", "60"))
@@ -191,5 +191,4 @@ def same_files(lab):
         agent.wait()
 
 
-run(scene([same_files], hosts=1, families="4",
-          conf=f"[http]\nlisten = 127.0.0.1:{KITH_PORT}\nlocal-changes = yes\n"))
+run(scene([same_files], hosts=1, families="4", conf=KITH_CONF))

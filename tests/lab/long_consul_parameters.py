@@ -14,7 +14,7 @@ from urllib.parse import quote
 
 import consul_filters as filters
 from consul_differences import LISTED, objects
-from consul_pair import CONSUL_PORT, KITH_PORT, PAGE, ask, start_consul
+from consul_pair import CONSUL_PORT, KITH_CONF, KITH_PORT, PAGE, ask, start_consul
 from lab import BOUND_S, becomes_true, check, run, say, scene, skip
 
 FILTERS = int(os.environ.get("FILTERS", "3"))
@@ -360,5 +360,4 @@ def same_parameters(lab):
 
 
 run(scene([same_parameters], hosts=2, families="4",
-          conf=f"[http]\nlisten = 127.0.0.1:{KITH_PORT}\nlocal-changes = yes\n"
-               "[failover.shop]\ntry = web\n"))
+          conf=KITH_CONF + "[failover.shop]\ntry = web\n"))

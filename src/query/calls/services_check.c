@@ -30,21 +30,19 @@ static void write_outline(struct kith_writer *w, const struct kith_check *check)
 
 static void write_checked(struct kith_request *r, const struct kith_checked *c)
 {
-	const bool is_own = kith_access_manages(r, kith_offers_find(r->s->host.offers, c->service));
+	const enum kith_check_detail detail = kith_access_check_detail(r, c);
 	char since[KITH_WHEN_TEXT], note[KITH_SERVICE_NOTE_MAX + 1];
 
-	/* An application gets no more than the note, or its check would be a proxy with kithd's user. */
-	kith_check_note(note, is_own ? c->output : "");
 	kith_write_map(&r->w);
-	if (is_own)
-		kith_check_write_keys(&r->w, &c->check, r->denial == NULL);
+	if (detail != KITH_DETAIL_OUTLINE)
+		kith_check_write_keys(&r->w, &c->check, detail == KITH_DETAIL_SECRETS);
 	else
 		write_outline(&r->w, &c->check);
 	kith_write_key_text(&r->w, "service", c->service);
 	kith_write_key_text(&r->w, "health", kith_service_health_name(c->health));
 	kith_write_key_text(&r->w, "since",
 			    kith_when_rfc3339(kith_when_of(c->since, r->t.now, r->t.unix_ms), since));
-	kith_write_key_text(&r->w, "output", r->access == KITH_ACCESS_FULL ? c->output : note);
+	kith_write_key_text(&r->w, "output", kith_access_check_output(r, c, note));
 	if (c->health == KITH_SERVICE_CRITICAL && (!c->is_known || kith_checked_passes(c) > 0))
 		kith_write_key_u64(&r->w, "passed", kith_checked_passes(c));
 	if (c->check.kind != KITH_CHECK_TTL && !c->has_passed)

@@ -46,6 +46,32 @@ bool kith_access_manages(const struct kith_request *r, const struct kith_definit
 						 kith_owner_eq(d->owner, kith_access_owner(r)));
 }
 
+enum kith_check_detail kith_access_check_detail(const struct kith_request *r,
+						const struct kith_checked *c)
+{
+	if (!kith_access_manages(r, kith_offers_find(r->s->host.offers, c->service)))
+		return KITH_DETAIL_OUTLINE;
+	return r->has_credential ? KITH_DETAIL_SECRETS : KITH_DETAIL_SETTINGS;
+}
+
+/*
+ * - The operator gets the whole output.
+ * - An application gets the note of its own check, which would otherwise be a proxy with kithd's user,
+ *   and nothing of another user's.
+ * - A client without a credential gets the note of a failure, as every member does.
+ */
+const char *kith_access_check_output(const struct kith_request *r, const struct kith_checked *c,
+				     char note[KITH_SERVICE_NOTE_MAX + 1])
+{
+	const bool is_own = kith_access_check_detail(r, c) == KITH_DETAIL_SECRETS;
+	const bool is_public = !r->has_credential && c->health != KITH_SERVICE_PASSING;
+
+	if (is_own && r->access == KITH_ACCESS_FULL)
+		return c->output;
+	kith_check_note(note, is_own || is_public ? c->output : "");
+	return note;
+}
+
 static kith_us *rested_at(const struct kith_request *r)
 {
 	return &r->s->user_rested[r->caller.uid % KITH_APP_USER_SLOTS];

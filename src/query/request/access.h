@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * query/request/access.h: limits the clients of the application socket.
+ * query/request/access.h: limits the clients of the application socket, and decides who sees secrets.
  *
  *	FULL   the operator, on any other listener
  *	APP    may read, and manage the services of its own user
@@ -19,12 +19,25 @@
 #define KITH_ACCESS_TOO_FAST KITH_REFUSAL_TOO_FAST "; nothing changed"
 #define KITH_ACCESS_TOO_FAST_HINT "retry in a few seconds; kith history shows the changes by user"
 
+/* How much of a check's definition a client may read. */
+enum kith_check_detail {
+	KITH_DETAIL_OUTLINE,  /* its id, name and kind */
+	KITH_DETAIL_SETTINGS, /* everything but the secrets */
+	KITH_DETAIL_SECRETS
+};
+
 /* Returns false after it has refused the request. */
 bool kith_access_admit(struct kith_request *r);
 /* Returns the owner of the services that this client registers. */
 struct kith_owner kith_access_owner(const struct kith_request *r);
-/* Returns true if the client may change the service and read its checks. NULL means the host. */
+/* Returns true if the client may change the service. NULL means the host. */
 bool kith_access_manages(const struct kith_request *r, const struct kith_definition *d);
+/* Every route that shows a check of this host asks these two. The second returns the check's output,
+ * or `note`, which it fills. */
+enum kith_check_detail kith_access_check_detail(const struct kith_request *r,
+						const struct kith_checked *c);
+const char *kith_access_check_output(const struct kith_request *r, const struct kith_checked *c,
+				     char note[KITH_SERVICE_NOTE_MAX + 1]);
 /* Counts one change of an application. Returns false, and counts nothing, if it is over its rate. */
 bool kith_access_pay(struct kith_request *r);
 /* Counts more changes of a request that has paid for its first, whatever the rate. */

@@ -37,6 +37,7 @@ struct kith_request {
 	enum kith_access access;
 	const char *denial, *denial_hint; /* why the client may change nothing, or NULL */
 	bool may_broadcast;		  /* it may start programs on other hosts */
+	bool has_credential; /* the token, the RPC key, or the right to its unix socket */
 	struct kith_rpc_time t;
 	const struct kith_call *call;
 	const char *route; /* static; over HTTP, the name of the route's call, or else its path */

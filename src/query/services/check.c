@@ -281,12 +281,18 @@ static void write_headers(struct kith_writer *w, const char *headers)
 	kith_write_end(w);
 }
 
-void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check, bool shows_body)
+bool kith_check_target_is_secret(const struct kith_check *check)
+{
+	return check->kind == KITH_CHECK_HTTP || check->kind == KITH_CHECK_EXEC;
+}
+
+void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check, bool shows_secrets)
 {
 	kith_write_key_text(w, "id", check->id);
 	kith_write_key_text(w, "name", check->name);
 	kith_write_key_text(w, "kind", kith_check_kind_name(check->kind));
-	kith_write_key_text(w, "target", check->target);
+	if (shows_secrets || !kith_check_target_is_secret(check))
+		kith_write_key_text(w, "target", check->target);
 	kith_write_key_u64(w, "interval_ms", check->interval_ms);
 	kith_write_key_u64(w, "timeout_ms", check->timeout_ms);
 	kith_write_key_u64(w, "passes", check->passes);
@@ -297,9 +303,9 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 		kith_write_key_u64(w, "warn_after", check->warn_after);
 	if (check->method[0] != '\0')
 		kith_write_key_text(w, "method", check->method);
-	if (check->headers[0] != '\0')
+	if (shows_secrets && check->headers[0] != '\0')
 		write_headers(w, check->headers);
-	if (shows_body && check->body[0] != '\0')
+	if (shows_secrets && check->body[0] != '\0')
 		kith_write_key_text(w, "body", check->body);
 	if (check->ignores_redirects)
 		kith_write_key_bool(w, "no_redirects", true);
@@ -309,7 +315,7 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 		kith_write_key_text(w, "tls_name", check->tls_name);
 	if (check->deregister_after_ms > 0)
 		kith_write_key_u64(w, "deregister_after_ms", check->deregister_after_ms);
-	if (check->notes[0] != '\0')
+	if (shows_secrets && check->notes[0] != '\0')
 		kith_write_key_text(w, "notes", check->notes);
 	if (check->ignored[0] != '\0')
 		kith_write_key_text(w, "ignored", check->ignored);

@@ -61,12 +61,15 @@ bool kith_value_health(struct kith_value v, enum kith_service_health *out);
 KITH_MUST_USE int kith_check_read(struct kith_value map, struct kith_check *out, char *why, size_t size);
 /* As a map. */
 void kith_check_write(struct kith_writer *w, const struct kith_check *check);
-/* Its keys and values into a map that is open. */
-void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check, bool shows_body);
+/* Its keys and values into a map that is open. Secrets: a URL, a command, headers, body and notes. */
+void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check, bool shows_secrets);
+/* Returns true if the target is a URL or a command. */
+bool kith_check_target_is_secret(const struct kith_check *check);
 bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b);
 /* Returns the bytes that count against KITH_CHECKS_BYTES_MAX. */
 size_t kith_check_text_bytes(const struct kith_check *check);
-/* Copies the whole characters of the output's first useful line that fit into a service's note. */
+/* Copies the whole characters of the output's first useful line that fit into a service's note. Each URL
+ * loses its user, password and query. Output must pass through here before it leaves the host. */
 void kith_check_note(char note[KITH_SERVICE_NOTE_MAX + 1], const char *output);
 
 #endif

@@ -76,7 +76,7 @@ static void add_checks(struct clause *c, const struct kith_definition *old,
 	for (uint32_t i = 0; i < old->check_count; i++) {
 		const struct kith_check *check = &old->checks[i];
 		const bool shows_target =
-			check->kind == KITH_CHECK_TCP || check->kind == KITH_CHECK_GRPC;
+			check->kind != KITH_CHECK_TTL && !kith_check_target_is_secret(check);
 		const bool is_inherited =
 			old->origin == KITH_OFFER_CONFIGURED && !check->is_configured;
 

@@ -115,6 +115,6 @@ enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const s
 	if (a->from == KITH_HTTP_UNIX && sender == PROGRAM)
 		return KITH_HTTP_CHANGE;
 	if (a->from == KITH_HTTP_LOOPBACK && sender != UNKNOWN_PAGE)
-		return own->is_loopback_trusted ? KITH_HTTP_CHANGE : KITH_HTTP_LOOK;
+		return own->is_loopback_trusted ? KITH_HTTP_TRUSTED : KITH_HTTP_LOOK;
 	return a->from == KITH_HTTP_LOCAL ? KITH_HTTP_READ : KITH_HTTP_BROWSE;
 }

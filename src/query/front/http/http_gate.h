@@ -5,7 +5,7 @@
  *	with the token        everything, except on the page socket
  *	the page socket       may read
  *	other unix sockets    a program may do all that the socket allows; a browser may read
- *	loopback, without     may look
+ *	loopback, without     may look, but at no secrets
  *	a local network       may read, like control.read-group; http.monitor puts loopback here too
  *	the network, without  nothing
  *
@@ -22,7 +22,8 @@ enum kith_http_right {
 	KITH_HTTP_FOREIGN, /* nothing: it is a page of somebody else's that asks */
 	KITH_HTTP_READ,    /* look, but at no secrets */
 	KITH_HTTP_BROWSE,  /* the same, because the client may be a browser */
-	KITH_HTTP_LOOK,
+	KITH_HTTP_LOOK,    /* also at the history and the like */
+	KITH_HTTP_TRUSTED, /* change too, by http.local-changes, but still see no secrets */
 	KITH_HTTP_CHANGE
 };
 

@@ -133,6 +133,7 @@ static struct kith_rpc_conn *open_conn(struct kith_rpc *s, struct kith_rpc_time 
 		.s = s->app, .c = &c->conn,
 		.denial = kind == KITH_RPC_UNIX_LOOKING ? "this user has read-only access" : NULL,
 		.denial_hint = "run as root or as a member of the control group",
+		.has_credential = kind == KITH_RPC_UNIX || (kind == KITH_RPC_TCP && is_keyed),
 		.may_broadcast = kind != KITH_RPC_TCP || host->is_loopback_trusted || is_keyed};
 	c->user = user;
 	c->is_anonymous = kind == KITH_RPC_TCP && !is_keyed && !host->is_loopback_trusted;

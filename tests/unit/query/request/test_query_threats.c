@@ -71,6 +71,42 @@ static void serfs_port_sends_nothing_without_the_key(void **state)
 	rpc_holds(rpc_take(&w.rpc, c), "need an RPC key");
 }
 
+static void serfs_port_shows_no_secret_without_the_key(void **state)
+{
+	static const struct {
+		const char *key;
+		bool is_trusted;
+	} rows[] = {{NULL, false}, {NULL, true}, {"key", false}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		static struct rpc_world rpc;
+		struct kith_rpc_host host;
+		struct kith_rpc_conn *c;
+		const char *seen;
+
+		rpc_world_init(&rpc, rows[i].key, NULL);
+		host = rpc_world_host(&rpc);
+		host.auth_key = rows[i].key;
+		host.is_loopback_trusted = rows[i].is_trusted;
+		assert_int_equal(rpc_world_restart(&rpc, &host), 0);
+		rpc_ask(&rpc, rpc_connect(&rpc, KITH_RPC_UNIX), "kith.register", 1,
+			"{'name':'db','checks':[{'kind':'http','target':'http://u:secret@h/',"
+			"'headers':['Key: secret'],'body':'secret','notes':'secret'}]}");
+		c = rpc_connect(&rpc, KITH_RPC_TCP);
+		if (rows[i].key != NULL) {
+			rpc_ask(&rpc, c, "auth", 1, "{'AuthKey':'key'}");
+			rpc_expect(&rpc, c, "{'Error':'','Seq':1}");
+		}
+		rpc_ask(&rpc, c, "kith.checks", 2, "{}");
+		rpc_expect(&rpc, c, "{'Error':'','Seq':2}");
+		seen = rpc_take(&rpc, c);
+		rpc_holds(seen, "'id':'service:db'");
+		assert_int_equal(strstr(seen, "secret") != NULL, rows[i].key != NULL);
+		rpc_world_fini(&rpc);
+	}
+}
+
 /* The ticket's host comes first and has the lower id, so it would win every tie. */
 static void a_ticket_takes_no_running_hosts_name(void **state)
 {
@@ -94,6 +130,7 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(serfs_port_sends_nothing_without_the_key, set_up,
 						tear_down),
+		cmocka_unit_test(serfs_port_shows_no_secret_without_the_key),
 		cmocka_unit_test_setup_teardown(a_ticket_takes_no_running_hosts_name, set_up,
 						tear_down),
 	};
