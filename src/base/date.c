@@ -1,24 +1,19 @@
 /* SPDX-License-Identifier: ISC */
+/* glibc's time_t has 32 bits on some systems unless a file asks for more. No time_t leaves this file. */
+#define _FILE_OFFSET_BITS 64 /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+#define _TIME_BITS 64	     /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+#include <config.h>	     /* timegm() */
+
 #include "base/date.h"
 
 #include "base/ascii.h"
-#include "base/check.h"
 
 #include <string.h>
+#include <time.h>
 
-enum { DAY_MS = 86400000, DAYS_BEFORE_1970 = 719528, YEAR_MAX = 9999 };
-
-/* Returns the days from 0000-01-01 to the first of a month. Month 13 is the next January. */
-static int64_t days_before(int64_t year, int month)
-{
-	static const int16_t in_year[] = {0,   31,  59,	 90,  120, 151, 181,
-					  212, 243, 273, 304, 334, 365};
-	const int64_t februaries = year + (month > 2);
-
-	KITH_ASSERT(month >= 1 && month <= 13);
-	return 365 * year + in_year[month - 1] + (februaries + 3) / 4 - (februaries + 99) / 100 +
-	       (februaries + 399) / 400;
-}
+enum { YEAR_MAX = 9999, TM_YEAR_BASE = 1900 };
+#define FIRST_MS INT64_C(-62167219200000) /* of the year 0 */
+#define LAST_MS INT64_C(253402300799999)  /* of YEAR_MAX */
 
 static void write_digits(char *out, int width, int64_t value)
 {
@@ -28,28 +23,20 @@ static void write_digits(char *out, int width, int64_t value)
 
 char *kith_date_format(int64_t unix_ms, enum kith_date_form form, char *out)
 {
-	const int64_t first_ms = -(int64_t)DAYS_BEFORE_1970 * DAY_MS;
-	const int64_t last_ms = first_ms + days_before(YEAR_MAX + 1, 1) * DAY_MS - 1;
-	const int64_t ms = (unix_ms < first_ms	? first_ms
-			    : unix_ms > last_ms ? last_ms
-						: unix_ms) -
-			   first_ms;
-	const int64_t days = ms / DAY_MS;
+	const int64_t ms = unix_ms < FIRST_MS ? FIRST_MS : unix_ms > LAST_MS ? LAST_MS : unix_ms;
+	const int64_t fraction_ms = (ms - FIRST_MS) % 1000;
+	const time_t unix_s = (time_t)((ms - fraction_ms) / 1000);
 	char text[] = "YYYY-MM-DDThh:mm:ss.fffZ";
-	int64_t year = days / 366;
-	int month = 1;
+	struct tm tm = {0};
 
-	while (days_before(year + 1, 1) <= days)
-		year++;
-	while (days_before(year, month + 1) <= days)
-		month++;
-	write_digits(text, 4, year);
-	write_digits(text + 5, 2, month);
-	write_digits(text + 8, 2, days - days_before(year, month) + 1);
-	write_digits(text + 11, 2, ms / 3600000 % 24);
-	write_digits(text + 14, 2, ms / 60000 % 60);
-	write_digits(text + 17, 2, ms / 1000 % 60);
-	write_digits(text + 20, 3, ms % 1000);
+	(void)gmtime_r(&unix_s, &tm);
+	write_digits(text, 4, tm.tm_year + TM_YEAR_BASE);
+	write_digits(text + 5, 2, tm.tm_mon + 1);
+	write_digits(text + 8, 2, tm.tm_mday);
+	write_digits(text + 11, 2, tm.tm_hour);
+	write_digits(text + 14, 2, tm.tm_min);
+	write_digits(text + 17, 2, tm.tm_sec);
+	write_digits(text + 20, 3, fraction_ms);
 	memcpy(out, text, form - 1);
 	if (form != KITH_DATE_DAY)
 		out[form - 2] = 'Z';
@@ -77,16 +64,18 @@ static bool read_number(const char **text, size_t width, unsigned max, int *valu
 	return len > 0;
 }
 
-static bool read_day(const char **text, int64_t *days)
+static bool read_day(const char **text, int64_t *unix_s)
 {
 	int year, month, day;
+	struct tm tm;
 
 	if (!read_number(text, 4, YEAR_MAX, &year) || !consume(text, "-") ||
 	    !read_number(text, 2, 12, &month) || month < 1 || !consume(text, "-") ||
 	    !read_number(text, 2, 31, &day) || day == 0)
 		return false;
-	*days = days_before(year, month) + day - 1;
-	return *days < days_before(year, month + 1);
+	tm = (struct tm){.tm_year = year - TM_YEAR_BASE, .tm_mon = month - 1, .tm_mday = day};
+	*unix_s = timegm(&tm);
+	return tm.tm_mday == day; /* timegm() carries a day past the month's end into the next */
 }
 
 static bool read_time(const char **text, int64_t *ms)
@@ -132,15 +121,16 @@ static bool read_zone(const char *text, int64_t *offset_ms)
 
 bool kith_date_parse(const char *text, int64_t *unix_ms)
 {
-	int64_t days, ms = 0, offset_ms = 0;
+	int64_t day_s, ms = 0, offset_ms = 0;
 
 	text += strspn(text, " \t");
-	if (!read_day(&text, &days))
+	if (!read_day(&text, &day_s))
 		return false;
-	if (*text != '\0' && kith_is_digit(text[1]) && consume(&text, "Tt ") && !read_time(&text, &ms))
+	if (*text != '\0' && kith_is_digit(text[1]) && consume(&text, "Tt ") &&
+	    !read_time(&text, &ms))
 		return false;
 	if (!read_zone(text, &offset_ms))
 		return false;
-	*unix_ms = (days - DAYS_BEFORE_1970) * DAY_MS + ms - offset_ms;
+	*unix_ms = day_s * 1000 + ms - offset_ms;
 	return *unix_ms >= 0;
 }

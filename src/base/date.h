@@ -2,8 +2,7 @@
 /*
  * base/date.h: reads and writes dates of the Gregorian calendar.
  *
- * The C library's functions are not used. time_t ends in 2038 on some 32-bit systems, gmtime_r()
- * reads the zone's file and applies its leap seconds, and strptime() differs between libraries.
+ * The C library does the arithmetic. The text is read here, because strptime() differs between libraries.
  */
 #ifndef KITH_BASE_DATE_H
 #define KITH_BASE_DATE_H

@@ -80,7 +80,8 @@ headers_of() {
 	pure="assert.h inttypes.h limits.h stdalign.h stdarg.h stdbool.h stddef.h stdint.h stdlib.h
 		string.h"
 	case $1 in
-	base | directory) echo "$pure" ;;
+	base) echo "$pure" config.h time.h ;; # date.c
+	directory) echo "$pure" ;;
 	lib) echo "$pure" config.h ;; # the version
 	core) echo "$pure" uthash.h ;;
 	wire) echo "$pure" 'msgpack.h' 'msgpack/*.h' ;;
@@ -109,7 +110,8 @@ symbols_of() {
 	memory='malloc|calloc|realloc|free|abort|bsearch|mem(cpy|move|set|cmp|chr|rchr)'
 	memory="$memory|str(n?len|n?cmp|r?chr|str|c?spn)"
 	case $1 in
-	base) echo "^($quiet|$memory|explicit_bzero|__explicit_bzero_chk)\$" ;; # it writes keys as text
+	# It writes keys as text, and converts the dates that it is given.
+	base) echo "^($quiet|$memory|explicit_bzero|__explicit_bzero_chk|(__)?(gmtime(64)?_r|timegm(64)?))\$" ;;
 	core | lib) echo "^($quiet|$memory)\$" ;;
 	wire) echo "^($quiet|$memory|msgpack_[a-z0-9_]+|ntoh[ls])\$" ;;
 	seal) echo "^($quiet|$memory|crypto_[a-z0-9_]+|sodium_[a-z0-9_]+|randombytes_buf_deterministic)\$" ;;
