@@ -10,6 +10,7 @@ static void the_newest_word_counts(void **state)
 {
 	struct kith_service s;
 	uint64_t cursor = 0;
+	uint32_t owner_cursor = 0;
 	struct person a, b;
 	struct fix f;
 
@@ -33,6 +34,10 @@ static void the_newest_word_counts(void **state)
 	assert_int_equal(s.seq, 4);
 	assert_true(kith_service_is_usable(&s));
 	assert_int_equal(kith_node_services(f.n, &cursor, &s), 0);
+	assert_int_equal(kith_node_services_of(f.n, &a.id.mid, &owner_cursor, &s), 1);
+	assert_int_equal(s.seq, 4);
+	assert_int_equal(kith_node_services_of(f.n, &a.id.mid, &owner_cursor, &s), 0);
+	assert_int_equal(kith_node_services_of(f.n, &b.id.mid, &(uint32_t){0}, &s), 0);
 	/* Deleted, and what was said before comes late. */
 	assert_int_equal(person_offers(&f, &a, &b, "web", 6, 0), KITH_STORE_NEWS);
 	assert_int_equal(fix_changes(&f, KITH_SERVICE_REMOVED), 1);
