@@ -145,19 +145,20 @@ def new_root():
 def rotations():
     _, a = cluster("--days", "100")
 
-    def advice(name):
-        a.kith("admit", name, "--days", "1")
-        return a.kith("revoke", name).stderr
+    def left_days():
+        return [round((end_s - time.time()) / DAY_S) for end_s in grace_periods("a.sock").values()]
 
-    check("the advised period outlasts the certificates", "--grace 100d" in advice("b"))
-    a.kith("authority", "pool", "app", "--days", "200")
-    check("and the pools", "--grace 200d" in advice("c"))
-    a.kith("key", "rotate", "--grace", "3650d")
-    check("and the earlier periods", "warning" not in follow(a, advice("d"), "kith key rotate"))
-    said = a.kith("-q", "key", "rotate").stderr
-    check("the default names both periods that it shortens", said.count("shortens") == 2, said)
-    left_days = [round((end_s - time.time()) / DAY_S) for end_s in grace_periods("a.sock").values()]
-    check("and is still 30 days", left_days == [30] * 3, left_days)
+    os.remove("prod.issued")
+    a.kith("key", "rotate")
+    check("the default period outlasts any certificate, also one that no log has", left_days() == [3650])
+    a.kith("admit", "b")
+    said = follow(a, a.kith("revoke", "b").stderr, "kith key rotate")
+    check("the advised rotation shortens none", "warning" not in said and left_days() == [3650] * 2, said)
+    said = a.kith("key", "rotate", "--grace", "30d").stderr
+    check("--grace names both periods that it shortens", said.count("shortens") == 2, said)
+    check("and sets all three", left_days() == [30] * 3, left_days())
+    a.kith("key", "rotate")
+    check("the default extends no earlier period", left_days() == [3650, 30, 30, 30], left_days())
 
 
 def lost_renewer():

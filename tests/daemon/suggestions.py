@@ -217,8 +217,7 @@ def first_steps(first):
     Path("word").write_text("correct horse\n")
     out = first.run("kith init prod --name h1 --seed 127.0.0.1:1")
     first.start(suggested(out, "kithd"))
-    first.follow(out, "kith renew")
-    first.run("kith key rotate --grace 3650d")
+    first.run("kith key rotate")
     first.run("kith register bystander:81 --check-ttl 1h && kith check bystander pass")
     first.run("kith admit h2 >h2.join")
     first.run(f"kith admit h6 --seed {first.addr} >h6.join")
@@ -374,7 +373,7 @@ def reinstall(first):
     out = first.follow(out, "kith key rotate")
     check("the advised rotation replaces the key", first.run("kith key list -p") != key)
     first.follow(out, "kith key rotate --end-grace")
-    first.run("kith key rotate --grace 3650d")
+    first.run("kith key rotate")
 
 
 def rights(first):
@@ -398,8 +397,8 @@ def rights(first):
 
 def harm(first):
     for command, effect in (("kith renew h1 --days 9", "lifetime"), ("kith renew h1 --no-events", "rights"),
-                            ("kith key rotate", "grace"), ("kith register bystander:81", "check"),
-                            ("kith drain", "answer")):
+                            ("kith key rotate --grace 30d", "grace"),
+                            ("kith register bystander:81", "check"), ("kith drain", "answer")):
         before = facts(first.env)
         first.run(command)
         found = side_effects(command.split(), before, facts(first.env))

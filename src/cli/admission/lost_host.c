@@ -7,7 +7,6 @@
 #include "cli/admission/log/issued.h"
 #include "cli/admission/renewer.h"
 #include "cli/admission/file/passphrase.h"
-#include "cli/admission/rotation.h"
 #include "cli/rpc/ask.h"
 
 #include <libgen.h>
@@ -223,7 +222,7 @@ static const char *name_of(const struct kith_signer *signer, const struct kith_m
 struct kith_loss kith_loss_survey(const struct kith_cli *c, const struct kith_signer *signer,
 				  const struct kith_mid *id, const struct kith_certificate *cert)
 {
-	struct kith_loss loss = {.grace_days = kith_rotation_fitting_days(c, signer)};
+	struct kith_loss loss = {.has_successor = false};
 	const char *host = name_of(signer, id, cert);
 
 	for (size_t i = 0; i < signer->log.count && !loss.has_successor; i++) {
@@ -346,7 +345,7 @@ void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
 	if (kith_vouch_has_several_roots(&signer->known))
 		kith_cli_say(c, "  if you are replacing an authority, leave this to step 8 in "
 				"kith-recovery(7):");
-	kith_cli_say(c, "  kith key rotate --grace %dd", loss->grace_days);
+	kith_cli_say(c, "  kith key rotate");
 	kith_cli_say(c, "If other hosts share its HTTP token or RPC key:");
 	kith_cli_say(c, "  replace those files on each host, then: kith reload");
 }

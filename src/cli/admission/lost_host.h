@@ -16,7 +16,6 @@ struct kith_loss {
 	struct kith_mid
 		successor; /* a live member with the host's name and another logged identity */
 	bool has_successor;
-	int grace_days;
 };
 
 /* In the following, `cert` is zeroed for a host that kithd does not list. */

@@ -32,7 +32,7 @@ enum { ID_TEXT = KITH_KEY_ID_TEXT };
 static const struct kith_flag kith_key_flags[] = {
 	{"first", 'f', NULL, "also send with this key from now on"},
 	{"authority", 'a', "FILE", "use the keys in this authority file"},
-	{"grace", 0, "DURATION", "how long the old key fetches the new (30d)"},
+	{"grace", 0, "DURATION", "how long the old key fetches the new (3650d)"},
 	{"end-grace", 0, NULL, "end that period now, and keep the key"},
 	{"new", 0, "FILE", "read the new passphrase from FILE (default: prompt)"},
 	{"state", 0, "DIR", "the state directory"},
@@ -42,8 +42,9 @@ static const struct kith_flag kith_key_flags[] = {
 static const struct kith_subcommand subcommands[] = {
 	{"rotate", "", 0, 0, "authority grace end-grace", "new",
 	 "Replaces the cluster key on all members and in the authority file. Repeat the\n"
-	 "command after a failure. Older tickets and pools admit hosts only during the\n"
-	 "grace period, so let --grace outlast them."},
+	 "command after a failure. During the grace period, a host with a former key and\n"
+	 "a valid certificate gets the new key. By default the period outlasts every\n"
+	 "certificate, ticket and pool."},
 	{"new", "", 0, 0, "", "grace end-grace", "Prints a new cluster key, for kith key add FILE."},
 	{"list", "", 0, 0, "authority state", "grace end-grace",
 	 "Lists the cluster keys that this host accepts. The first key sends."},

@@ -10,7 +10,7 @@
 #include <kith/rotation.h>
 #include <string.h>
 
-enum { DAY_S = 86400, NOTE_DAYS = 14, WARN_DAYS = 7, DEFAULT_GRACE_DAYS = 30 };
+enum { DAY_S = 86400, NOTE_DAYS = 14, WARN_DAYS = 7, ASSUMED_GRACE_DAYS = 30 };
 /* See Announcement in kith-protocol(7). The node has checked the layout. */
 enum { COUNT_AT = 46, FIRST_GRACE_AT = 63, ENTRY_LEN = 20 };
 
@@ -20,14 +20,14 @@ static int64_t grace_end_s(const struct kith_key_rotation *r, size_t place)
 }
 
 /* Only the last rotation has a date. An earlier one is assumed to have granted the same period or
- * the default, whichever is shorter. */
+ * 30 days, whichever is shorter. */
 static int64_t dropped_s(const struct kith_key_rotation *r, size_t place)
 {
 	const int64_t last_s = (int64_t)(r->number / 1000), end_s = grace_end_s(r, place);
 	int64_t period_s = grace_end_s(r, 1) - last_s;
 
-	if (period_s <= 0 || period_s > DEFAULT_GRACE_DAYS * DAY_S)
-		period_s = DEFAULT_GRACE_DAYS * DAY_S;
+	if (period_s <= 0 || period_s > ASSUMED_GRACE_DAYS * DAY_S)
+		period_s = ASSUMED_GRACE_DAYS * DAY_S;
 	return end_s - period_s < last_s ? end_s - period_s : last_s;
 }
 
