@@ -18,7 +18,7 @@ from shifted import BUILD, DAY_S, Clock, Host, check, found, run, until
 TEN_YEARS = ("--days", "3650")
 ROOT = ("-a", "prod.authority")
 OFFLINE = ("-s", "none.sock")
-REFUSED = 6
+USAGE, REFUSED = 2, 6
 
 
 def cluster(*options):
@@ -195,6 +195,28 @@ def revoke_on_terminal(host, operand, typed):
     while b"END" not in shown:
         shown += os.read(keyboard, 4096)
     return code, shown.decode()
+
+
+def shared_name():
+    clock, a = cluster()
+    old, new = (admitted(clock, a, "db", state) for state in ("old", "new"))
+
+    def refuses(old_state):
+        done = a.kith("revoke", "db", code=None)
+        error = a.ask("revoke", "db").get("error", {})
+        check(f"a script cannot revoke a name that a member shares that is {old_state}",
+              done.returncode == USAGE and error.get("code") == "ambiguous"
+              and "revoked" not in Path("prod.issued").read_text(), done.stderr)
+        check("    and gets both ids", all(f"{old.id} ({old_state})" in text and f"{new.id} (alive)" in text
+                                           for text in (done.stderr, error["message"])), done.stderr)
+
+    refuses("alive")
+    old.kith("leave")
+    until(lambda: a.member(old.id)["state"] == "left")
+    refuses("left")
+    check("also with --quiet on a terminal", revoke_on_terminal(a, "db --quiet", b"yes\n")[0] == USAGE)
+    check("the id expels only the old one",
+          a.ask("revoke", old.id)["id"] == old.id and a.member(new.id)["state"] == "alive")
 
 
 def replaced_host():

@@ -178,6 +178,21 @@ static bool is_listed(struct kith_value namesakes, const struct kith_mid *id)
 	return false;
 }
 
+static enum kith_exit refuse_shared_name(struct kith_cli *c, const struct kith_listed *m,
+					 struct kith_reply *r)
+{
+	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "namesakes"));
+	struct kith_value other;
+
+	(void)kith_cli_fail(c, KITH_EXIT_USAGE, "ambiguous", "give the id of one: kith revoke ID",
+			    "several members are called '%s': %s (%s)", m->cert.name, m->id,
+			    m->state);
+	while (kith_value_next(&walk, &other))
+		(void)kith_cli_append(c, ", %s (%s)", kith_reply_text(r, other, "id", "?"),
+				      kith_reply_text(r, other, "state", "?"));
+	return c->failure.exit;
+}
+
 enum kith_exit kith_loss_confirm(struct kith_cli *c, const struct kith_signer *signer,
 				 const struct kith_listed *m, struct kith_reply *r)
 {
@@ -191,7 +206,8 @@ enum kith_exit kith_loss_confirm(struct kith_cli *c, const struct kith_signer *s
 		is_shared |= is_namesake(&signer->log.all[i], &m->mid, m->cert.name);
 	/* A script can have a terminal too, as under ssh -t. */
 	if (!is_shared || c->json || c->quiet || !kith_passphrase_may_ask())
-		return KITH_EXIT_YES;
+		return kith_value_count(namesakes) > 0 ? refuse_shared_name(c, m, r)
+						       : KITH_EXIT_YES;
 	kith_cli_say(c, "Several identities are called %s:\n  %s  %s", m->cert.name, m->id,
 		     m->state);
 	while (kith_value_next(&walk, &other))

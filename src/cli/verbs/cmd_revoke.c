@@ -332,7 +332,8 @@ const struct kith_verb kith_verb_revoke = {
 		"the member when the revocation arrives, and the revoked daemon stops. This\n"
 		"cannot be undone: to bring the host back, admit it with a new identity.\n"
 		"NODE is a name, an id, or the first four or more digits of an id. A full id\n"
-		"need not belong to a listed member, nor need a name that kith issued lists.",
+		"need not belong to a listed member, nor need a name that kith issued lists.\n"
+		"If several listed members have the name, a script must give the id.",
 	.example = "db-1 --authority prod.authority",
 	.flags = kith_revoke_flags,
 	.operands_min = 1,
