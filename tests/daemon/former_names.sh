@@ -51,7 +51,7 @@ cluster a ci
 start a -o "network.listen=$seed"
 handle a
 enter ci
-by_ticket namesake ci
+by_ticket namesake ci --events --queries
 check "the admitted host triggers the handler" accepts a ci holder
 stop ci KILL
 until_true has_failed a && until_true has_failed namesake
@@ -71,20 +71,20 @@ start a -o "network.listen=$seed"
 until_true answers a a name
 check "a crash of kithd does not free the name" ignores a namesake crashed
 
-by_ticket late late --no-events --no-queries
+by_ticket late late
 handle late
 check "nor is it free on a new host without rights" ignores late namesake newcomer
 check "which has run none of the namesake's earlier events" test -z "$(grep -x -e listed -e forgotten "$tmp/late.name")"
 
-by_ticket worker worker
+by_ticket worker worker --events --queries
 check "a ticket's host keeps a name of its own" accepts a worker own
 check "and passes a pattern" answers a worker pattern
 check "the new host accepts its name too" until_true ran late.name own
-by_ticket second second
+by_ticket second second --events --queries
 until_true sees late alive second
 check "a new sender's first query is answered" answers late second name
 
-by_ticket blind blind
+by_ticket blind blind --events --queries
 stop a KILL
 until_true has_failed blind
 ask namesake -q event deploy unwitnessed

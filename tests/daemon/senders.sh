@@ -31,7 +31,7 @@ echo $! >"$tmp/handle.pid"
 enter ci
 check "the holder of a name triggers its handlers" accepts ci holder
 
-ask a -q ticket -a "$authority" >"$tmp/ticket"
+ask a -q ticket --events -a "$authority" >"$tmp/ticket"
 "$kith" -q join --ticket "$tmp/ticket" --name ci --state "$tmp/namesake"
 enter namesake
 check "a ticket's host of that name does not" ignores namesake beside
@@ -68,11 +68,11 @@ stop handle
 
 kith=$(realpath "$kith") kithd=$(realpath "$kithd")
 cd "$tmp" || exit # a pool's file is created in the current directory
-pool=$(ask a --json authority pool app --name 'c*' -a "$authority" | grep -o '"id":"[0-9a-f]*' | cut -d '"' -f 4)
+pool=$(ask a --json authority pool app --events --name 'c*' -a "$authority" | grep -o '"id":"[0-9a-f]*' | cut -d '"' -f 4)
 { handler all '*' && handler name 'a cp' && handler issuer "a issuer=$pool" && handler root "issuer=$root"; } >handlers
 "$kith" -s "$tmp/a.sock" handle --replay --file handlers --state "$tmp/cursors" >handle.log 2>&1 &
 echo $! >handle.pid
-by_ticket() { ask a -q ticket -a "$2" | "$kith" -q join - --name cp --state "$tmp/$1" && enter "$1"; }
+by_ticket() { ask a -q ticket --events -a "$2" | "$kith" -q join - --name cp --state "$tmp/$1" && enter "$1"; }
 by_ticket pooled app.pool
 check "a pool's id covers its tickets" accepts pooled pooled
 ask a -q renew --auto -a app.pool

@@ -45,8 +45,9 @@ class Ageing:
         """Returns the host's identity file, or None if it has joined with a ticket."""
         way = next(self.ways)
         if way == "ticket":
-            self.kith("join", "-", "--name", name, "--state", state,
-                      stdin=self.kith("ticket", "--ttl", "400d", *rights, "-a", self.authority))
+            ticket = self.kith("ticket", "--ttl", "400d", "--events", "--queries", *rights,
+                               "-a", self.authority)
+            self.kith("join", "-", "--name", name, "--state", state, stdin=ticket)
             return None
         if way == "renewer":
             self.due.add(name)

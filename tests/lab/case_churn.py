@@ -115,7 +115,7 @@ class Cluster:
         self.seed = Host(self, "seed", 0)
         self.kith("init", "churn", "--name", "seed", "--state", self.seed.state,
                   "--seed", self.seed.address)
-        self.ticket = self.kith("ticket", "--ttl", f"{options.days + 1}d")
+        self.ticket = self.kith("ticket", "--events", "--ttl", f"{options.days + 1}d")
         self.seed.start()
         self.watches = {}
         self.watch("services")

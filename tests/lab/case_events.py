@@ -209,7 +209,7 @@ def hidden_revocations(cluster):
     named_id = json.loads(a.kith("why", "-j", "b").stdout)["member"]["id"]
     cluster.add([named_id], HANDLERS[-1:])
     authority = ("--authority", a.directory / "t.authority")
-    ticket = a.kith("ticket", "--name", "job", "--seed", a.address, *authority, check=True)
+    ticket = a.kith("ticket", "--events", "--name", "job", "--seed", a.address, *authority, check=True)
     job, = cluster.add(["job"], HANDLERS[-1:], ticket=ticket.stdout)
     stream = a.client()
     stream.call("stream", Type="user:gate")

@@ -24,8 +24,10 @@ static const struct kith_flag kith_ticket_flags[] = {
 	{"service", 'S', "GLOB", "allowed services; repeatable (default: any)"},
 	{"no-services", 0, NULL, "withhold the right to register services"},
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
-	{"no-events", 0, NULL, "withhold the right to send events"},
-	{"no-queries", 0, NULL, "withhold the right to send queries"},
+	{"events", 0, NULL, "allow events, which start handlers on other hosts"},
+	{"queries", 0, NULL, "allow queries, which start handlers on other hosts"},
+	{"no-events", 0, NULL, "withhold events, even if the pool allows them"},
+	{"no-queries", 0, NULL, "withhold queries, even if the pool allows them"},
 	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
 	{"absence", 0, "KIND", "what a host's absence means: auto, failure or sleep"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
@@ -49,6 +51,7 @@ static enum kith_exit read_scope(struct kith_cli *c, const struct kith_args *a,
 				     "--max: the tickets of a pool share the pool's limit");
 	got = kith_vouch_scope(c, a, authority, ms / 1000, v);
 	v->flags = KITH_VOUCH_TICKET;
+	kith_vouch_limit_sending(a, kith_vouch_is_pool_file(authority) ? v->rights : 0, v);
 	return got == KITH_EXIT_YES ? kith_pool_read_max(c, a, v) : got;
 }
 
@@ -200,8 +203,9 @@ const struct kith_verb kith_verb_ticket = {
 		"ticket's scope until the ticket expires. It is forgotten ten minutes after it\n"
 		"fails, unless --absence is failure or sleep. Without --name, --zone and\n"
 		"--service, the ticket is like a shared password: anyone who has it can join as\n"
-		"any host.\n"
-		"With a pool's file as --authority, the hosts outlive the ticket.",
+		"any host. Its hosts send no events or queries without --events or --queries.\n"
+		"With a pool's file as --authority, the hosts outlive the ticket, and have the\n"
+		"pool's rights.",
 	.example = "--name 'job-*' --service web --ttl 1d >job.join",
 	.flags = kith_ticket_flags,
 	.run = kith_cmd_ticket,

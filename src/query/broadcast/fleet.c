@@ -189,9 +189,7 @@ void kith_fleet_call(struct kith_request *r)
 
 	kith_node_self(r->s->host.node, &self);
 	if ((self.rights & KITH_RIGHT_QUERY) == 0)
-		kith_reply_refuse(r, KITH_CALL_REFUSED,
-				  "this host's certificate does not allow queries",
-				  "ask on a host that was admitted without --no-queries");
+		kith_sending_refuse(r, true, KITH_ERIGHT);
 	else if (r->access != KITH_ACCESS_FULL && is_reusable(r->s->survey, r->t.now))
 		kith_fleet_reply(r, r->s->survey);
 	else

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/broadcast/sending.h"
 
+#include "directory/signers.h"
+#include "query/state/members.h"
+
 #include <stdio.h>
 
 bool kith_name_is_internal(struct kith_bytes name)
@@ -29,6 +32,32 @@ bool kith_sending_admit(struct kith_request *r, bool is_query, struct kith_bytes
 	return false;
 }
 
+/* Names the flag in `text`, because Serf's clients get no hint. Returns the hint. */
+static const char *explain_right(const struct kith_node *node, bool is_query, char *text,
+				 size_t size)
+{
+	const char *noun = is_query ? "queries" : "events";
+	struct kith_member self;
+	bool is_of_pool;
+
+	kith_node_self(node, &self);
+	is_of_pool = kith_member_is_of_pool(node, &self);
+	if (!is_of_pool && !kith_signer_is_known_ticket(node, self.issuer)) {
+		snprintf(text, size,
+			 "this host may not send %s: it was admitted with --no-%s, or from a "
+			 "ticket without --%s",
+			 noun, noun, noun);
+		return "run this command on another host, or admit this one again with "
+		       "--reset-scope";
+	}
+	snprintf(text, size, "this host may not send %s: its certificate is from a %s without --%s",
+		 noun, is_of_pool ? "pool or ticket" : "ticket", noun);
+	return is_of_pool ? "run this command on another host, or give the pool that flag and "
+			    "start new hosts from a new ticket"
+			  : "run this command on another host, or join with a new ticket that has "
+			    "that flag";
+}
+
 void kith_sending_refuse(struct kith_request *r, bool is_query, int error)
 {
 	enum kith_call_error code = KITH_CALL_REFUSED;
@@ -45,6 +74,8 @@ void kith_sending_refuse(struct kith_request *r, bool is_query, int error)
 		hint = "the name counts too; send a URL or a version instead of the data";
 		snprintf(text, sizeof(text), "%s exceeds limit of %d bytes",
 			 is_query ? "query" : "event", KITH_BROADCAST_BYTES_MAX);
+	} else if (error == KITH_ERIGHT) {
+		hint = explain_right(r->s->host.node, is_query, text, sizeof(text));
 	} else if (error == KITH_EFULL && is_query) {
 		snprintf(text, sizeof(text),
 			 "too many queries: a host may have %d open, and send %d a second after a "

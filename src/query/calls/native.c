@@ -458,11 +458,7 @@ static bool forget_elsewhere(struct kith_request *r, struct kith_bytes name)
 	if (!kith_sending_admit(r, false, kith_bytes_of("forget")))
 		return false;
 	rc = kith_forget_event_send(r, &m, true);
-	if (rc == KITH_ERIGHT)
-		kith_reply_refuse(r, KITH_CALL_REFUSED,
-				  "this host may not send events, so it cannot reach the other hosts",
-				  "run this command on a host that was admitted without --no-events");
-	else if (rc == KITH_ECERT)
+	if (rc == KITH_ECERT)
 		kith_reply_refuse(r, KITH_CALL_REFUSED,
 				  "this host joined with a ticket, so it cannot make other hosts "
 				  "forget a member that an authority admitted; nothing changed",

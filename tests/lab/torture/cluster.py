@@ -87,7 +87,8 @@ class Cluster(contextlib.AbstractContextManager):
         elif way == "ticket":
             daemon.identity_file = None
             self.offline("join", "-", "--name", name, "--state", daemon.state,
-                         stdin=self.offline("ticket", "--ttl", "400d", "--external", *self.authority))
+                         stdin=self.offline("ticket", "--ttl", "400d", "--external", "--events",
+                                            "--queries", *self.authority))
         else:
             daemon.identity_file = self.offline("admit", name, "--external", *self.authority)
             self.offline("join", "-", "--state", daemon.state, stdin=daemon.identity_file)

@@ -315,7 +315,7 @@ def later_ticket(c, _, rng):
         if d.identity_file is None:
             identity = (d.state / "identity").read_bytes()
             ticket = calls.parse(c.offline("-s", "./none", "-j", "ticket", "--ttl", "400d", "--external",
-                                           *c.authority))
+                                           "--events", "--queries", *c.authority))
             change_credentials(c, d, rng, "join", "-", stdin=ticket["join_file"].encode())
             own = calls.parse(calls.kith("-s", d.socket, "-j", "why", d.name).stdout)["member"]
             require(own["issuer"] == ticket["ticket"] and (d.state / "identity").read_bytes() == identity,

@@ -75,6 +75,17 @@ uint8_t kith_vouch_withheld(const struct kith_args *a)
 	       (kith_args_has(a, "no-services") ? KITH_RIGHT_SERVICE | KITH_RIGHT_EXTERNAL : 0);
 }
 
+uint8_t kith_vouch_granted(const struct kith_args *a)
+{
+	return (kith_args_has(a, "events") ? KITH_RIGHT_EVENT : 0) |
+	       (kith_args_has(a, "queries") ? KITH_RIGHT_QUERY : 0);
+}
+
+void kith_vouch_limit_sending(const struct kith_args *a, uint8_t inherited, struct kith_vouching *v)
+{
+	v->rights &= inherited | kith_vouch_granted(a) | (uint8_t) ~(KITH_RIGHT_EVENT | KITH_RIGHT_QUERY);
+}
+
 enum kith_exit kith_vouch_check_flags(struct kith_cli *c, const struct kith_args *a)
 {
 	static const char *const pairs[][2] = {{"no-services", "service"},
@@ -82,6 +93,8 @@ enum kith_exit kith_vouch_check_flags(struct kith_cli *c, const struct kith_args
 					       {"no-services", "external"},
 					       {"only-service", "service"},
 					       {"no-external", "external"},
+					       {"no-events", "events"},
+					       {"no-queries", "queries"},
 					       {"from-log", "trust-renewer"}};
 
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++)
@@ -119,6 +132,10 @@ const char *kith_vouch_excess(const struct kith_vouching *own, const struct kith
 		return "--service";
 	if ((v->rights & ~own->rights & KITH_RIGHT_EXTERNAL) != 0)
 		return "--external";
+	if ((v->rights & ~own->rights & KITH_RIGHT_EVENT) != 0)
+		return "--events";
+	if ((v->rights & ~own->rights & KITH_RIGHT_QUERY) != 0)
+		return "--queries";
 	return (v->rights & ~own->rights) != 0 ? "a withheld right" : NULL;
 }
 
@@ -151,7 +168,7 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 				     "its parent authority can allow it: kith "
 				     "authority vouch NAME --vouches",
 				     "this authority may admit hosts, but may not delegate or create tickets");
-	v->rights = own.rights & ~KITH_RIGHT_EXTERNAL & ~kith_vouch_withheld(a);
+	v->rights = (own.rights & ~KITH_RIGHT_EXTERNAL & ~kith_vouch_withheld(a)) | kith_vouch_granted(a);
 	if (kith_args_has(a, "external"))
 		v->rights |= KITH_RIGHT_EXTERNAL;
 	v->until = until < own.until ? (uint32_t)until : own.until;

@@ -12,7 +12,12 @@ enum kith_exit kith_vouch_scope(struct kith_cli *c, const struct kith_args *a,
 				struct kith_vouching *v);
 /* Returns the rights that --no-events, --no-queries and --no-services withhold. */
 uint8_t kith_vouch_withheld(const struct kith_args *a);
-/* USAGE: --no-services is given with a flag that allows services. */
+/* Returns the rights that --events and --queries grant. */
+uint8_t kith_vouch_granted(const struct kith_args *a);
+/* Events and queries start handlers on other hosts, so a ticket or a pool loses each of these rights
+ * that is neither granted by its flag nor among the `inherited` rights of an existing pool. */
+void kith_vouch_limit_sending(const struct kith_args *a, uint8_t inherited, struct kith_vouching *v);
+/* USAGE: two flags contradict each other. */
 enum kith_exit kith_vouch_check_flags(struct kith_cli *c, const struct kith_args *a);
 /* Returns the authority's own scope; that of a root authority allows everything. */
 struct kith_vouching kith_vouch_own_scope(const struct kith_authority_file *authority);
