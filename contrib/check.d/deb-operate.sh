@@ -269,7 +269,7 @@ for here in $old; do
 	upgraded=$((upgraded + 1))
 	check "kith members shows $upgraded upgraded" on old-3 "kith wait 'members==$upgraded where version=$version'"
 done
-check "a reissue restarts kithd under the lookups" on old-1 'for flag in --no-events ""; do
+check "a reissue restarts kithd under the lookups" on old-1 'for flag in --no-events --reset-scope; do
 	kith admit old-2 --ssh 192.0.2.32 --reissue $flag 2>log; grep "kithd restarted" log; done'
 for host in $old; do
 	touch "$work/$host/root/done"

@@ -96,8 +96,45 @@ def pool():
     for words in ("event", "deploy"), ("register", "db:5432"):
         check(f"its next host is refused: {words[0]}", host.kith(*words, code=None).returncode != 0)
     c.widens("an option widens only its own limit", ["max"], *repeat, "--max", "6")
-    c.widens("--reset-scope names all that it lifts", [*LIFTED, "certificate_days", "max"],
+    c.widens("--reset-scope names all that it lifts", ["zone", "services", "certificate_days", "max"],
              *repeat, "--reset-scope")
+
+
+def senders():
+    """Events and queries start handlers on other hosts, so tickets and pools need a flag for them."""
+    c = Cluster()
+    pool = ("authority", "pool", "app", "--name", "n*", *ROOT)
+
+    def rights(*words):
+        answer = c.ask(*words)
+        record = next(a["vouching"] for a in c.ask("authority", "list")["authorities"]
+                      if a["id"] == (answer.get("ticket") or answer["id"]))
+        bits = bytes.fromhex(record)[65]  # see RECORDS in kith-protocol(7)
+        return [right for bit, right in ((1, "event"), (2, "query")) if bits & bit]
+
+    for words, expected in ((), []), (("--events",), ["event"]), (("--queries", "--no-events"), ["query"]):
+        check(f"a ticket with {words} may send {expected}", rights("ticket", *words) == expected)
+    check("a new pool sends nothing", rights(*pool) == [] == rights("ticket", "-a", "app.pool"))
+    for name, signer in ("job", ROOT), ("n1", ("-a", "app.pool")):
+        host = c.join(name, c.kith("ticket", *signer).stdout, "-n", name)
+        for words, flag in ((("event", "deploy"), "--events"), (("query", "load"), "--queries"),
+                            (("status", "--all"), "--queries")):
+            done = host.kith(*words, code=None)
+            check(f"{name}: {words[0]} is refused, and names {flag}",
+                  done.returncode == REFUSED and f"without {flag}" in done.stderr, done.stderr)
+    said = c.kith("ticket", "--events", "-a", "app.pool", code=78).stderr
+    check("a ticket cannot exceed its pool", "--events exceeds" in said, said)
+    c.kith("ticket", "--events", "--no-events", code=2)
+    said = c.kith(*pool).stderr
+    check("a repeat grants nothing", "keeps its" not in said and rights(*pool, "--reset-scope") == [], said)
+    c.widens("a flag widens a pool", ["events", "queries"], *pool, "--events", "--queries")
+    for words in pool, (*pool, "--reset-scope"), ("ticket", "-a", "app.pool"):
+        check(f"an existing pool keeps its rights in {words[-1]}", rights(*words) == ["event", "query"])
+    host = c.join("n2", c.kith("ticket", "-a", "app.pool").stdout, "-n", "n2")
+    c.kith("renew", "--auto", "-a", "app.pool")
+    check("and so do its hosts after a renewal", host.ask("event", "deploy")["ok"])
+    check("a ticket can still have less", rights("ticket", "--no-events", "-a", "app.pool") == ["query"])
+    check("a delegate keeps both", rights("authority", "vouch", "site") == ["event", "query"])
 
 
 def delegate():
@@ -146,8 +183,9 @@ def unfinished_widening():
                   and "name '*'" in done.stderr and c.scope(key_id) == before, done.stderr)
         c.widens("an option keeps the limit", [], *repeat, "--name", "n*")
         c.widens("and then extensions work again", [], *repeat)
-        fail("--reset-scope")
-        c.widens("a repeat names the widening", ["name", *LIFTED], *repeat, "--reset-scope")
+        lift = ("--reset-scope", *(("--events", "--queries") if verb == "pool" else ()))
+        fail(*lift)
+        c.widens("a repeat names the widening", ["name", *LIFTED], *repeat, *lift)
 
 
 def renewer():
@@ -288,7 +326,8 @@ def abandoned_reissue():
         c.advance()
         c.kith(*admit, "--reissue", *change)
         check("nor does a repeat without --reissue", not c.ask(*admit)["changed"])
-        check(f"--reissue supersedes the unused {change[0]}", c.ask(*admit, "--reissue")["changed"])
+        check(f"--reset-scope supersedes the unused {change[0]}",
+              c.ask(*admit, "--reissue", "--reset-scope")["changed"])
 
 
 def hosts():
@@ -297,16 +336,61 @@ def hosts():
     c.widens("a renewal keeps a host's limits", [], "renew", "b")
     c.widens("and names a new service", ["services"], "renew", "b", "--service", "db")
     c.widens("also in a file", ["external"], "renew", "b", "--external", "--file")
-    c.widens("admitting a key again names its gains", ["name", *LIFTED], "admit", "d", "--key", c.key("b"))
+    c.widens("admitting a key again names its gains", ["name", *LIFTED], "admit", "d", "--key", c.key("b"),
+             "--reset-scope")
     for turn in "a new host gains nothing", "nor does a repeat with the same options":
         c.widens(turn, [], "admit", "e", *LIMITS)
-    c.widens("a reinstalled host is compared by its name", LIFTED, "admit", "e")
+    c.widens("a reinstalled host is compared by its name", LIFTED, "admit", "e", "--reset-scope")
     check("another zone is a change", "this changes e" in c.kith("admit", "e", "--zone", "far").stderr)
     c.kith("admit", "f", "--key", c.key("f"), *LIMITS)
-    c.kith("admit", "f", "--key", c.key("f"))
+    c.kith("admit", "f", "--key", c.key("f"), "--reset-scope")
     c.widens("a file from the log names its last widening, which may have failed", LIFTED,
              "renew", "f", "--file")
     c.widens("also in a repeat", LIFTED, "renew", "f", "--file")
+
+
+def repeated_admission():
+    c = Cluster()
+    limited = ["z", "app", "04"]
+
+    def signs(*words, log="prod.issued"):
+        """Returns the zone, the services and the bits of the rights in the new certificate."""
+        c.advance()
+        c.kith("admit", *words)
+        entry = Path(log).read_text().splitlines()[-1].split("\t")
+        return [entry[6], entry[7], entry[9]]
+
+    key = ("--key", c.key("k"))
+    check("the options limit a host", signs("b", *LIMITS) == limited == signs("k", *key, *LIMITS))
+    check("a reinstalled host keeps its limits", signs("b", *OFFLINE) == limited)
+    check("and the command says so", "b keeps its limits: zone 'z'" in c.kith("admit", "b").stderr)
+    check("so does a key under another name", signs("renamed", *key) == limited)
+    c.kith("revoke", "renamed")
+    check("and the successor of a revoked host", signs("renamed") == limited)
+    check("an option replaces only its own limit", signs("b", "--service", "db") == ["z", "db", "04"])
+    check("--no-services stays", signs("b", "--no-services") == signs("b", "--external") == ["z", "", "00"])
+    check("--reset-scope lifts all, for good", signs("b", "--reset-scope") == signs("b") == ["", "*", "07"])
+
+    c.admit("live", *LIMITS)
+    c.join("next", c.kith("ticket", "--no-services").stdout, "-n", "next")
+    check("a ticket's host cannot limit a namesake", signs("next") == ["", "*", "07"])
+    c.kith("authority", "vouch", "site")
+    check("another signer keeps the rights that kithd lists",
+          signs("live", "-a", "site.authority", log="site.issued") == ["", "app", "04"])
+
+    ssh = ("far", "--ssh", "mock", *ROOT)
+    c.first.mock_ssh()
+    check("a host over ssh keeps its limits", signs(*ssh, *LIMITS) == signs(*ssh) == limited)
+    text = re.search(r"certificate = (.*\n(\s.*\n)*)", Path("install.sent").read_text("latin-1"))[1]
+    c.first.mock_ssh(describe={"certificate": list(base64.b64decode(text))})
+    for words in ssh, (*ssh, "--reissue"):
+        check(f"a repeat with {words[-1]} changes nothing", not c.ask("admit", *words)["changed"])
+    c.kith("admit", *ssh, "--reset-scope", code=REFUSED)
+    check("a new zone keeps the rest", signs(*ssh, "--reissue", "--zone", "y") == ["y", "app", "04"])
+    signs(*ssh, "--reissue", "--reset-scope")
+    check("an undelivered widening does not count", signs(*ssh, "--reissue")[1:] == limited[1:])
+    os.remove("prod.issued")
+    check("a host cannot choose its zone", signs(*ssh, "--reissue") == ["", "app", "04"])
 
 
 def over_ssh():
@@ -318,7 +402,8 @@ def over_ssh():
     c.first.mock_ssh(renewer={"id": list(bytes.fromhex(former["id"]))})
     admit = ("admit", "b", "--ssh", "mock")
     c.kith(*admit, *LIMITS)
-    c.widens("an admission that is resumed without its options names the gains", LIFTED, *admit)
+    c.widens("an admission that is resumed without its options gains nothing", [], *admit)
+    c.widens("unless it has --reset-scope, which names the gains", LIFTED, *admit, "--reset-scope")
     c.kith(*admit, "--renewer")
     done = c.kith("renew", "--json", "--install", "-", "-a", "r", stdin=Path("renewer.sent").read_text())
     check("--renewer keeps the limits of the host's former renewer",
@@ -495,7 +580,7 @@ def file_elsewhere():
     check("a pool for other names needs no warning", said == "", said)
     os.remove("app.pool")
     said = c.kith("-q", "authority", "pool", "app", "--name", "app-*").stderr
-    check("a pool without its file is named as new", pool_id in said and "no events" in said, said)
+    check("a pool without its file is named as new", pool_id in said and "zone 'z'" in said, said)
     renewer_id = c.renewer("rn", "--no-events", *ROOT)
     os.remove("prod.issued")
     said = c.kith("-q", "authority", "renewer", "rn", *ROOT).stderr
@@ -504,4 +589,5 @@ def file_elsewhere():
 
 run(file_elsewhere, pool, delegate, unfinished_widening, renewer, hosts, over_ssh, stolen_renewer, heir,
     narrowed_by_successor, unused_keys, incomplete_log, uninstalled_renewer, outdated_ticket_file,
-    ticket_too_deep, abandoned_reissue, unsent_narrowing, ticket_paths, shorter_heir, two_parents)
+    ticket_too_deep, abandoned_reissue, unsent_narrowing, ticket_paths, shorter_heir, two_parents,
+    senders, repeated_admission)

@@ -28,7 +28,8 @@ static const struct kith_flag kith_admit_flags[] = {
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
-	{"days", 'd', "N", "certificate lifetime in days (default 370 to 400)"},
+	{"reset-scope", 0, NULL, "lift the host's former limits that no flag repeats"},
+	{"days", 'd', "N", "certificate lifetime in days (default 3650)"},
 	{"key", 'k', "PK", "the host's public key, from kith init --identity"},
 	{"absence", 0, "KIND", "what its absence means: auto, failure, or sleep for a laptop"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
@@ -88,8 +89,10 @@ static void warn_unchecked(struct kith_cli *c, const char *reason)
 	kith_cli_say(&loud, "kith: warning: the cluster key is unchecked, and so are revocations: %s", reason);
 }
 
-/* This verb needs no daemon, so the login of KITH_VIA asks no question and may fail. */
-static enum kith_exit open_signer(struct kith_cli *c, const struct kith_args *a, struct kith_signer *s)
+/* This verb needs no daemon, so the login of KITH_VIA asks no question and may fail.
+ * *listed gets the host's certificate if kithd lists one, and otherwise has no name. */
+static enum kith_exit open_signer(struct kith_cli *c, const struct kith_args *a, struct kith_signer *s,
+				  const struct kith_admit *m, struct kith_certificate *listed)
 {
 	struct kith_cli member = *c;
 	struct kith_ssh ssh;
@@ -107,6 +110,9 @@ static enum kith_exit open_signer(struct kith_cli *c, const struct kith_args *a,
 	else if (member.via != NULL && !kith_args_has(a, "ssh") && !kith_signer_reaches_cluster(s))
 		warn_unchecked(c, s->known.is_complete ? "the kithd of KITH_VIA does not know this authority"
 						       : s->silence.message);
+	if (c->failure.exit != KITH_EXIT_YES ||
+	    !kith_former_ask_host(&member, s, m->name, kith_args_has(a, "key") ? m->identity : NULL, listed))
+		*listed->name = '\0';
 	kith_ssh_close(&member);
 	return c->failure.exit;
 }
@@ -115,10 +121,11 @@ static enum kith_exit admit_over_ssh(struct kith_cli *c, const struct kith_args 
 				     const struct kith_authority_file *authority, struct kith_admit *m)
 {
 	struct kith_signer signer = {.file = authority, .needs_all_revocations = true};
-	enum kith_exit got = open_signer(c, a, &signer);
+	struct kith_certificate listed;
+	enum kith_exit got = open_signer(c, a, &signer, m, &listed);
 
 	if (got == KITH_EXIT_YES)
-		got = kith_remote_admit(c, a, &signer, m);
+		got = kith_remote_admit(c, a, &signer, *listed.name != '\0' ? &listed : NULL, m);
 	kith_signer_close(&signer);
 	return got;
 }
@@ -129,13 +136,16 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 	uint8_t seed[KITH_KEY_LEN] = {0};
 	struct kith_signer signer = {.file = authority, .only = m,
 				     .needs_all_revocations = kith_args_has(a, "key")};
+	struct kith_certificate listed;
 	struct kith_idfile file;
 	enum kith_exit got = find_identity(c, a, m, seed);
 
 	if (got == KITH_EXIT_YES)
-		got = open_signer(c, a, &signer);
-	if (got == KITH_EXIT_YES)
+		got = open_signer(c, a, &signer, m, &listed);
+	if (got == KITH_EXIT_YES) {
+		kith_former_keep_host(c, a, &signer.log, *listed.name != '\0' ? &listed : NULL, m);
 		got = kith_gate_certify(c, &signer, m, true, &file);
+	}
 	if (got == KITH_EXIT_YES) {
 		file.absence = m->absence;
 		file.has_identity = !kith_args_has(a, "key");
@@ -196,8 +206,9 @@ const struct kith_verb kith_verb_admit = {
 		"Otherwise prints the new host's identity file, which must stay secret.\n"
 		"Install it on the new host with kith join FILE.\n"
 		"A delegated authority's scope supplies the default zone, services and rights.\n"
+		"A host that is admitted again keeps each limit that no flag replaces.\n"
 		"With --key, the private key never leaves the new host. Needs no daemon.",
-	.example = "db-1 --ssh root@db-1 --days 3650",
+	.example = "db-1 --ssh root@db-1",
 	.flags = kith_admit_flags,
 	.operands_min = 1,
 	.operands_max = 1,

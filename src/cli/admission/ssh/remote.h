@@ -10,8 +10,9 @@
 #include "cli/admission/signer/signer.h"
 
 /* Admits the host of --ssh as *m, and sets m->identity. The signer's view then comes from that
- * host's kithd. */
+ * host's kithd. `listed` is the certificate that kithd lists under that name, or NULL. */
 enum kith_exit kith_remote_admit(struct kith_cli *c, const struct kith_args *a,
-				 struct kith_signer *signer, struct kith_admit *m);
+				 struct kith_signer *signer, const struct kith_certificate *listed,
+				 struct kith_admit *m);
 
 #endif
