@@ -377,7 +377,7 @@ check "with one, it succeeds in its sandbox, and kithd cannot read the key" on a
 need "control.group takes the socket from group kith" on a '
 	printf "[control]\ngroup = users\n" >/etc/kith/conf.d/group.conf; systemctl restart kithd
 	stat -c %G /run/kith/kithd.sock | grep users
-	faketime --exclude-monotonic -f -300d kith admit d >d.join'
+	faketime --exclude-monotonic -f -300d kith admit d --days 400 >d.join'
 cp "$work/a/root/d.join" "$work/b/root"
 need "a member with an old certificate joins" on b '
 	kith join d.join --state /root/d

@@ -101,11 +101,11 @@ for number in 1 2; do
 done
 need "ops-1 founds the cluster" on ops-1 '
 	export KITH_SOCKET=/run/kith/kithd.sock
-	kith init prod --state /var/lib/kith --seed 192.0.2.1 --seed 192.0.2.2; systemctl start kithd; umask 077
+	kith init prod --days 400 --state /var/lib/kith --seed 192.0.2.1 --seed 192.0.2.2; systemctl start kithd; umask 077
 	kith authority pool web --name "web-*" --service web --json >pool.json
 	kith renew -a /var/lib/kith-renew --install web.pool
 	kith authority renewer | kith renew -a /var/lib/kith-renew --install -
-	kith authority renewer >renewer; kith admit ops-2 >ops.join
+	kith authority renewer >renewer; kith admit ops-2 --days 400 >ops.join
 	rm prod.authority'
 cp -p "$work"/ops-1/root/* "$work/ops-2/root" && cp -p "$work/ops-1/root/web.pool" "$work"
 pool=$(field id <"$work/ops-1/root/pool.json" | cut -d '"' -f 4)

@@ -57,7 +57,7 @@ emulate() {
 
 # The service is in conf.d, which a program without large-file support may fail to list.
 join_cluster() {
-	"$tmp/$arch.kith" admit "$arch" --days 3650 --authority "$tmp/test.authority" >"$tmp/$arch.join" &&
+	"$tmp/$arch.kith" admit "$arch" --authority "$tmp/test.authority" >"$tmp/$arch.join" &&
 		"$tmp/$arch.kith" join "$tmp/$arch.join" --state "$tmp/$arch" &&
 		mkdir -p "$tmp/etc.$arch/conf.d" && : >"$tmp/etc.$arch/kith.conf" &&
 		printf '[service.web]\nport = 80\n' >"$tmp/etc.$arch/conf.d/web.conf"

@@ -119,7 +119,7 @@ static bool ends_soon(const struct kith_member *self, int64_t now_s)
 
 	if (kith_certificate_read(self->certificate.p, self->certificate.len, &c) != 0)
 		return left_s < EXPIRY_WARNING_S;
-	if (kith_long_days(c.serial, c.not_after, now_s) > 0)
+	if (kith_lifetime_is_long(c.serial, c.not_after, now_s))
 		return left_s < KITH_LONG_WARN_DAYS * DAY_S;
 	return left_s < EXPIRY_WARNING_S &&
 	       left_s < kith_lifetime_s(c.serial, c.not_after, now_s) / KITH_LIFETIME_LAST_PART;

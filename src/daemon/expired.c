@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 /* Holds back the start while the certificate has expired by a clock that may be wrong. */
-#include "base/lifetime.h"
 #include "daemon/daemon.h"
 #include "daemon/net/held.h"
 #include "daemon/runtime/notify.h"
@@ -60,18 +59,16 @@ static bool try_again(struct kith_daemon *d, struct kith_setup *s, int *code, st
 
 int kith_expired_wait(struct kith_daemon *d, struct kith_setup *s, struct kith_report *r)
 {
-	const int days = kith_long_days(s->certificate.serial, s->certificate.not_after,
-					kith_clock_unix_ms() / 1000);
-	char cure[KITH_NAME_MAX + 128], flag[KITH_DAYS_FLAG_TEXT];
+	char cure[KITH_NAME_MAX + 128];
 	int code = 0;
 
 	if (!must_wait(s))
 		return 0;
 	snprintf(cure, sizeof cure,
-		 "set the clock; or on the host with the authority file: kith renew %s%s --file; "
+		 "set the clock; or on the host with the authority file: kith renew %s --file; "
 		 "then here: "
 		 "kith join FILE",
-		 s->id.name, kith_days_flag(days, flag));
+		 s->id.name);
 	kith_log(d->host.log, CERTIFICATE_WAITING, kith_f_text("cure", cure));
 	kith_held_discard_stored();
 	kith_notify("READY=1\nSTATUS=waiting: the certificate has expired, or the clock is wrong");

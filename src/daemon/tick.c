@@ -8,18 +8,14 @@
 #include <stdio.h>
 
 /* Who came by a ticket goes on with the next one; nobody has to sign for it. */
-static void write_cure(const struct kith_daemon *d, const struct kith_member *self, int long_days,
-		       char *cure, size_t size)
+static void write_cure(const struct kith_daemon *d, const struct kith_member *self, char *cure, size_t size)
 {
-	char flag[KITH_DAYS_FLAG_TEXT];
-
 	if (kith_member_is_of_pool(d->host.node, self))
 		snprintf(cure, size, "on a host that renews its pool: kith renew --auto");
 	else if (kith_signer_is_known_ticket(d->host.node, self->issuer))
 		snprintf(cure, size, "with a new ticket: kith join --ticket FILE");
 	else
-		snprintf(cure, size, "on the host with the authority file: kith renew %s%s", self->name,
-			 kith_days_flag(long_days, flag));
+		snprintf(cure, size, "on the host with the authority file: kith renew %s", self->name);
 }
 
 /* Once at each of these, so that it is neither overlooked nor everywhere. */
@@ -28,17 +24,17 @@ static void warn_of_end(struct kith_daemon *d)
 	static const int before_days[] = {30, 7, 1, 0};
 	char cure[KITH_NAME_MAX + 96];
 	struct kith_member self;
-	int steps = 0, long_days;
+	int steps = 0;
 	int64_t left_s;
 
 	kith_node_self(d->host.node, &self);
 	left_s = (int64_t)self.certificate_not_after - kith_clock_unix_ms() / 1000;
 	while (steps < 4 && left_s < before_days[steps] * (int64_t)86400)
 		steps++;
-	long_days = kith_member_long_days(&self, kith_clock_unix_ms() / 1000);
-	steps += long_days > 0 && left_s < KITH_LONG_WARN_DAYS * 86400;
+	steps += kith_member_is_long_lived(&self, kith_clock_unix_ms() / 1000) &&
+		 left_s < KITH_LONG_WARN_DAYS * 86400;
 	if (steps > d->certificate_steps) {
-		write_cure(d, &self, long_days, cure, sizeof cure);
+		write_cure(d, &self, cure, sizeof cure);
 		kith_log(d->host.log, CERTIFICATE_ENDS, kith_f_number("hours", left_s / 3600),
 			 kith_f_text("cure", cure));
 	}

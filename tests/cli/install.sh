@@ -20,7 +20,7 @@ check "init" exits 0
 check "no data" silent out
 check "it says what it made" tells "created cluster prod with web-1 as its first member"
 check "and what is next" tells "Next: kithd -c web-1.conf/kith.conf --state web-1"
-check "and how others come in" tells "kith admit NAME --ssh root@NAME --days 3650"
+check "and how others come in" tells "kith admit NAME --ssh root@NAME"
 check "it shows the authority's public key" tells "public key is $(sed -n 's/^authority = //p' web-1/cluster.join)"
 for file in prod.authority web-1/identity web-1/epoch web-1/epoch.old web-1/cluster.join; do
 	check "$file is for its owner only" mode_is 600 "$file"

@@ -49,31 +49,65 @@ def last_day(host, *authority):
     return round((datetime.strptime(end, "%Y-%m-%dT%H:%M:%S%z").timestamp() - time.time()) / DAY_S)
 
 
+def lifetimes():
+    _, a = cluster()
+    check("init signs for ten years", last_day(a) == 3650)
+    a.mock_ssh()
+    key = a.kith("-q", "init", "--identity", "--state", "c").stdout.strip()
+    for words in ("b",), ("c", "--key", key), ("d", "--ssh", "mock"):
+        a.kith("admit", "short", "--days", "1")
+        a.kith("admit", *words)
+        check(f"so does admit {' '.join(words[:2])}", last_day(a) == 3650)
+    for name, limit, days in ("site", "--days", 90), ("rack", "--certificate-days", 30):
+        signer = ("-a", name + ".authority")
+        a.kith("authority", "vouch", name, limit, str(days), *ROOT)
+        a.kith("admit", "e", *signer)
+        check(f"no certificate outlives a delegate's {limit}", last_day(a, *signer) == days)
+    a.kith("authority", "pool", "app", *ROOT)
+    a.kith("admit", "f", "-a", "app.pool")
+    check("a pool signs for about a year", 370 <= last_day(a, "-a", "app.pool") <= 400)
+    a.kith("ticket", *ROOT)
+    check("and a ticket lasts a week", last_day(a, *ROOT) == 7)
+
+
 def renewals():
-    clock, a = cluster(*TEN_YEARS)
+    clock, a = cluster()
     key = a.kith("-q", "init", "--identity", "--state", "b").stdout.strip()
-    a.kith("admit", "b", "--key", key, *TEN_YEARS)
+    a.kith("admit", "b", "--key", key)
     for words in (("renew", "a"), ("renew", "--all"), ("renew", "a", "--file"),
                   ("renew", "b", "--file", *OFFLINE), ("admit", "b", "--key", key)):
         said = a.kith(*words).stderr
         check(f"{' '.join(words[:3])} keeps ten years", last_day(a) == 3650 and "warning" not in said, said)
     a.kith("authority", "vouch", "site", "--certificate-days", "900")
     a.kith("renew", "a", "--file", "-a", "site.authority")
-    check("the signer's scope limits the kept end", last_day(a, "-a", "site.authority") == 900)
+    check("the signer's scope limits the lifetime", last_day(a, "-a", "site.authority") == 900)
     a.kith("renew", "a", "--days", "5", *ROOT)
     check("--days shortens", last_day(a, *ROOT) == 5)
     a.kith("renew", "a", *ROOT)
-    check("a short certificate gets the default", 370 <= last_day(a, *ROOT) <= 400)
+    check("a short certificate gets about a year", 370 <= last_day(a, *ROOT) <= 400)
+    clock.set(0.001)
+    a.kith("renew", "a", "--days", "500", "--file", *ROOT)
+    a.kith("renew", "a", *ROOT)
+    check("a logged lifetime counts although it never reached the host", last_day(a, *ROOT) == 500)
     a.stop()
+    ends = []
+    for number in range(20):
+        a.kith("admit", f"h{number}", "--days", "5", *ROOT, *OFFLINE)
+        a.kith("renew", f"h{number}", "--file", *ROOT, *OFFLINE)
+        ends.append(last_day(a, *ROOT))
+    check("hosts that are renewed together do not expire together",
+          370 <= min(ends) and min(ends) + 5 < max(ends) <= 400, ends)
     clock.set(3000)
+    a.kith("renew", "b", "--file", *ROOT, *OFFLINE)
+    check("a late renewal gives ten years again", last_day(a, *ROOT) == 3000 + 3650)
     a.kith("admit", "b", "--key", key, "--days", "900", *ROOT, *OFFLINE)
     clock.set(0)
-    a.kith("admit", "b", "--key", key, *ROOT, *OFFLINE)
+    a.kith("renew", "b", "--file", *ROOT, *OFFLINE)
     check("a clock that was ahead adds no time", last_day(a, *ROOT) == 900)
 
 
 def expiries():
-    clock, a = cluster(*TEN_YEARS)
+    clock, a = cluster()
     hosts = [a, admitted(clock, a, "b", "b"), admitted(clock, a, "c", "c", "--days", "730")]
     ends = [a.member("a")["certificate_not_after"]]
     a.kith("renew", "b", "--days", "400")
@@ -88,6 +122,8 @@ def expiries():
         check(f"the hint of day {day} ends the note", "certificates_end" not in a.problems())
         ends.append(a.member("a")["certificate_not_after"])
     check("a host that is not due keeps its date", len(set(ends)) == 1, ends)
+    left_days = round(hosts[2].ask("status")["self"]["certificate_left_s"] / DAY_S)
+    check("and a long certificate gets its lifetime again", left_days == 730, left_days)
 
 
 def reissue(a, *options):
@@ -99,15 +135,15 @@ def reissue(a, *options):
 
 
 def reissues():
-    clock, a = cluster(*TEN_YEARS)
+    clock, a = cluster()
     a.mock_ssh()
     reissue(a)
     for day, options, end_day, claim in (
             (0, TEN_YEARS, 3650, "--reissue applies --days"),
             (7, TEN_YEARS, 3650, "an early repeat signs nothing"),
             (50, TEN_YEARS, 3700, "a later one extends"),
-            (60, ("--zone", "z"), 3700, "a new zone keeps the end"),
-            (61, ("--zone", "z", *TEN_YEARS), 3700, "a repeat after that signs nothing either"),
+            (60, ("--zone", "z"), 3710, "a new zone starts ten years again"),
+            (61, ("--zone", "z", *TEN_YEARS), 3710, "a repeat after that signs nothing either"),
             (61, ("--zone", "z", "--days", "8"), 69, "--days also shortens")):
         clock.set(day)
         said = reissue(a, *options)
@@ -115,7 +151,7 @@ def reissues():
     reissue(a, *TEN_YEARS)
     clock.set(62)
     a.kith("admit", "b", "--ssh", "mock", "--reissue", "--days", "7")  # the mock keeps its ten years
-    reissue(a, "--zone", "y")
+    a.kith("renew", "b", "--file")
     check("a shorter end counts although it never reached the host", last_day(a) <= 62 + 400)
     a.kith("authority", "vouch", "site", "--days", "900")
     said = [reissue(a, *TEN_YEARS, "-a", "site.authority") for _ in range(2)]
@@ -123,7 +159,7 @@ def reissues():
 
 
 def new_root():
-    _, a = cluster(*TEN_YEARS)
+    _, a = cluster()
     a.mock_ssh()
     reissue(a, *TEN_YEARS)
     new = ("-a", "new.authority")
@@ -162,8 +198,8 @@ def rotations():
 
 
 def lost_renewer():
-    clock, a = cluster(*TEN_YEARS)
-    admitted(clock, a, "b", "b", *TEN_YEARS)
+    clock, a = cluster()
+    admitted(clock, a, "b", "b")
     a.kith("authority", "renewer", "b")
     a.kith("authority", "pool", "app")
     said = a.kith("revoke", "b").stderr
@@ -245,4 +281,5 @@ def replaced_host():
     check("nor does a name with one identity", revoke_on_terminal(a, "db", b"\n")[0] == 0)
 
 
-run(renewals, expiries, reissues, new_root, rotations, lost_renewer, pool_tickets, replaced_host)
+run(lifetimes, renewals, expiries, reissues, new_root, rotations, lost_renewer, pool_tickets,
+    shared_name, replaced_host)

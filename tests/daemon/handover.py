@@ -94,7 +94,8 @@ class Manager:
 
 
 def scenes(m):
-    kith("init", "test", "--name", "a", "--state", m.state, "--config", ".", "--seed", "127.0.0.1:1")
+    kith("init", "test", "--name", "a", "--state", m.state, "--config", ".", "--seed", "127.0.0.1:1",
+         "--days", "400")
     m.start("dns.listen=127.0.0.1:0")
     port = m.addresses()[0][1]
     dns = f"dns.listen=127.0.0.1:{port}"

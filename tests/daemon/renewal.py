@@ -143,11 +143,12 @@ def expired_embedded():
 
 def embedded_clock_step():
     clock, wrong = Clock("all"), Clock("wrong")
-    first = found(clock, "a")
+    first = found(clock, "a", "--days", "400")
     first.start()
     first.kith("register", "web:80")
     host = Host("app", wrong)
-    host.install(first.kith("admit", "app").stdout.replace("127.0.0.1:1\n", first.listen + "\n"))
+    file = first.kith("admit", "app", "--days", "400").stdout
+    host.install(file.replace("127.0.0.1:1\n", first.listen + "\n"))
     if not host.embed():
         return
 
@@ -169,7 +170,7 @@ def clock_step():
     """The host takes its peer's certificate for expired, and drops that peer."""
     clock, wrong = Clock("all"), Clock("wrong")
     first = found(clock, "a", "--days", "20")
-    proxy = admitted(first, wrong, "proxy")
+    proxy = admitted(first, wrong, "proxy", "--days", "400")
     first.start()
     proxy.start(first)
     first.kith("register", "web:80")

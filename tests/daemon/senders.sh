@@ -57,7 +57,7 @@ check "a successor from the same authority triggers them" accepts successor succ
 if [ "${CC-}" = musl-gcc ]; then
 	skip "a renewed host keeps its issuer" "by design: libfaketime needs a build for glibc"
 elif has_tools "a renewed host keeps its issuer" faketime; then
-	faketime -f -300d "$kith" -q admit cd -a "$authority" |
+	faketime -f -300d "$kith" -q admit cd --days 400 -a "$authority" |
 		"$kith" -q join - --state "$tmp/aged"
 	enter aged
 	ask a -q authority renewer -a "$authority" | ask a -q renew --install - -a "$tmp/renewer"

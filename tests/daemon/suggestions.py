@@ -52,16 +52,17 @@ ELSEWHERE = {
     "kith join --force FILE": ("tests/daemon/pools.py", 'install(short, "--force")'),
     "kith renew HOST --service NAME": ("tests/lab/case_withheld.py", 'renew("--service", "conf"'),
     "kith renew HOST --external": ("tests/lab/case_withheld.py", 'renew("--external")'),
-    **dict.fromkeys(("kith admit NAME%s --ssh root@NAME --days 3650", "kith remote --json --sudo %s%s",
-                     "kith admit NAME --ssh root@NAME --days 3650"),
+    **dict.fromkeys(("kith admit NAME%s --ssh root@NAME", "kith remote --json --sudo %s%s",
+                     "kith admit NAME --ssh root@NAME"),
                     ("tests/lab/case_ssh.py", "kith admit one --ssh root@one --zone a --renewer")),
-    **dict.fromkeys(("kith admit NAME%s --days 3650", "kith start -"),
+    **dict.fromkeys(("kith admit NAME%s", "kith start -"),
                     ("tests/lab/case_user.py", 'printed(created, "each other host")')),
     "kith authority seeds ADDR": ("tests/lab/case_ssh.py", "kith authority seeds {lab"),
     "kith authority seeds --mesh partial%s": ("tests/daemon/hubs.py", '"--mesh", "partial", "-a", copy'),
     "kith key rotate": ("tests/daemon/rotation.py", '"key", "rotate"'),
     "kith key rotate --grace 0": ("tests/daemon/rotation.py", '"--grace", "0"'),
     "kith renew --all --within 30": ("tests/daemon/advice.py", '"kith renew --all --within 30"'),
+    "kith renew --all --within 90": ("tests/daemon/advice.py", '"kith renew --all --within 90"'),
     "kith key copy THIS.authority --authority OTHER": ("tests/daemon/rotation.py", '"copy", "prod.auth'),
     "kith authority pool NAME": ("tests/daemon/rotation.py", '"authority", "pool"'),
     "kith help %s SUBCOMMAND": ("tests/daemon/slips.py", '"help", name, sub'),
@@ -75,7 +76,7 @@ UNPROVOKED = {
     **dict.fromkeys(("kith admit NAME", "kith admit %s", "kith admit NAME --seed ADDR", "kith ticket",
                      "kith ticket --max NUMBER", "kith authority vouch NAME"),
                     "it signs for a new key, with options that the operator supplies"),
-    **dict.fromkeys(("kith renew db-1 --days 3650 --file", "kith join -"), "it is an example in the help"),
+    **dict.fromkeys(("kith renew db-1 --file", "kith join -"), "it is an example in the help"),
     "kith renew NODE": "only a foreign client gets that refusal; advice.py checks the command's dates",
     "kith renew %s": "it begins a longer hint, which the scene rights pastes",
     "kith tag unset --persist KEY": "it removes only the tag that the operator chooses",
@@ -208,7 +209,7 @@ def suggested(output, start, **values):
 
 def admitted(first, name, state=None, options=""):
     host = Host(state or name)
-    first.run(f"kith admit {name} --days 3650 {options} --seed {first.addr} >new.join")
+    first.run(f"kith admit {name} {options} --seed {first.addr} >new.join")
     host.start(suggested(host.run("kith join new.join"), "kithd"))
     return host
 
@@ -350,8 +351,7 @@ def reinstall(first):
     old = admitted(first, "db-1", "old")
     first.sees("db-1", "alive")
     old_id = first.why("db-1")["member"]["id"]
-    first.run("kith renew --all --days 3650")
-    first.run("kith renew db-1 --days 3650 --file >db-1.join")
+    first.run("kith renew --all")
     first.run("kith renew db-1 --file >db-1.join")
     old.kill()
     admitted(first, "db-1")

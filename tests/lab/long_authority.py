@@ -100,7 +100,7 @@ class Site:
         if self.embedded_logs:
             self.do("while kill -USR1 $!; do sleep 0.1; done", "embedded")
         if is_new:
-            self.do("kith admit embedded --days 3650 >/lab/embedded/file && rm -rf /lab/embedded/state")
+            self.do("kith admit embedded >/lab/embedded/file && rm -rf /lab/embedded/state")
         trust = " ".join(f"{name}={key}" for name, key in zip(("AUTHORITY", "AUTHORITY_2"), keys))
         _, log = self.shells["embedded"].run(f"{trust} LISTEN=0.0.0.0 member file state &")
         self.embedded_logs.append(log)
@@ -160,7 +160,7 @@ def renew_pooled(site):
 
 def found(site):
     site.do("kith init prod --no-member --seed 192.0.2.1 --seed 192.0.2.2")
-    site.repeat("kith admit web-1 --ssh root@web-1 --days 3650 --zone a", [*ADMITTED, "stopped", "revoked"])
+    site.repeat("kith admit web-1 --ssh root@web-1 --zone a", [*ADMITTED, "stopped", "revoked"])
     for _, command in examples.displayed(PAGE, "DESCRIPTION"):
         site.do(command)
     site.do("kith authority pool app --name 'app-*' && kith ticket -a app.pool >ticket.join")

@@ -96,12 +96,12 @@ static void help_short(struct kith_cli *c)
 		if (t->main_count > 0)
 			print_topic(c, t, t->main_count);
 	fputs("\nexamples:\n"
-	      "  kithd --dev                                  try a member, without root\n"
-	      "  kith members                                 list the members\n"
-	      "  kith register web:80                         register a service\n"
-	      "  kith admit NAME --ssh root@NAME --days 3650  add a host\n"
-	      "  kith why NODE                                explain a host's failure\n"
-	      "  kith revoke NODE                             remove a host permanently\n"
+	      "  kithd --dev                      try a member, without root\n"
+	      "  kith members                     list the members\n"
+	      "  kith register web:80             register a service\n"
+	      "  kith admit NAME --ssh root@NAME  add a host\n"
+	      "  kith why NODE                    explain a host's failure\n"
+	      "  kith revoke NODE                 remove a host permanently\n"
 	      "\nmore verbs:\n",
 	      c->out);
 	for (const struct topic *t = topics; t->title != NULL; t++) {

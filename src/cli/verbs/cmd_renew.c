@@ -44,7 +44,7 @@ static const struct kith_flag kith_renew_flags[] = {
 	{"no-external", 0, NULL, "withdraw --external"},
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
-	{"days", 'd', "N", "lifetime in days (default 370 to 400, or its later end)"},
+	{"days", 'd', "N", "lifetime in days (default: as before, but 370 at least)"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
 };
@@ -587,9 +587,9 @@ const struct kith_verb kith_verb_renew = {
 		"To have a member renew the others from a timer, with --auto:\n"
 		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
 		"For an unreachable or expired member, copy a file instead:\n"
-		"  kith renew db-1 --days 3650 --file | ssh root@db-1 'systemctl stop kithd\n"
+		"  kith renew db-1 --file | ssh root@db-1 'systemctl stop kithd\n"
 		"    kith join -; systemctl start kithd'",
-	.example = "--all --days 3650",
+	.example = "--all",
 	.flags = kith_renew_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_MEMBERS,

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/config/setup.h"
-#include "base/lifetime.h"
 #include "base/addr.h"
 #include "base/crc.h"
 #include "files/base64.h"
@@ -325,17 +324,13 @@ void kith_setup_config(struct kith_config *out, const struct kith_setup *s,
 
 int kith_setup_blame(int error, const struct kith_setup *s, struct kith_report *r)
 {
-	const int days = kith_long_days(s->certificate.serial, s->certificate.not_after,
-					kith_clock_unix_ms() / 1000);
-	char flag[KITH_DAYS_FLAG_TEXT];
-
 	switch (error) {
 	case KITH_EEXPIRED:
 		kith_report_add(r, NULL, 0,
 				"the certificate of %s has expired, or the clock is wrong (date); on the "
-				"host with the authority file: kith renew %s%s --file; then here: kith join "
+				"host with the authority file: kith renew %s --file; then here: kith join "
 				"FILE",
-				s->id.name, s->id.name, kith_days_flag(days, flag));
+				s->id.name, s->id.name);
 		return BAD;
 	case KITH_EINVAL:
 		kith_report_add(r, NULL, 0,

@@ -117,7 +117,7 @@ static bool answer_expired(struct kith_request *r)
 {
 	const struct kith_expired_member *x = kith_expired_by_name(r->s, kith_arg_text(r, "name"));
 	const struct kith_diagnosis *d = kith_diagnose_expired();
-	char hint[KITH_NAME_MAX + 128], flag[KITH_DAYS_FLAG_TEXT];
+	char hint[KITH_NAME_MAX + 128];
 	struct kith_member m;
 	struct kith_text t;
 
@@ -126,7 +126,6 @@ static bool answer_expired(struct kith_request *r)
 	kith_text_init(&t, hint, sizeof(hint));
 	kith_text_str(&t, "on the host with the authority file: kith renew ");
 	kith_text_str(&t, x->name);
-	kith_text_str(&t, kith_days_flag(x->long_days, flag));
 	kith_text_str(&t, " --file; a ticket's host needs a new ticket");
 	kith_reply_ok(r);
 	kith_write_key_map(&r->w, "member");

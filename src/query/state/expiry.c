@@ -47,13 +47,13 @@ bool kith_expiry_is_within(const struct kith_node *node, const struct kith_membe
 	return false;
 }
 
-int kith_member_long_days(const struct kith_member *m, int64_t now_s)
+bool kith_member_is_long_lived(const struct kith_member *m, int64_t now_s)
 {
 	struct kith_certificate c;
 
 	if (kith_certificate_read(m->certificate.p, m->certificate.len, &c) != 0)
-		return 0;
-	return kith_long_days(c.serial, c.not_after, now_s);
+		return false;
+	return kith_lifetime_is_long(c.serial, c.not_after, now_s);
 }
 
 /* --- the next expiries ----------------------------------------------------------------------- */
@@ -188,7 +188,7 @@ static void note_renewal(const struct kith_node *node, const struct renewers *r,
 			lower(&x->near[KITH_EXPIRY_CERTIFICATE], m->certificate_not_after, m->name);
 	}
 	if (!is_of_ticket && kith_certificate_read(m->certificate.p, m->certificate.len, &c) == 0 &&
-	    (is_of_pool || kith_long_days(c.serial, c.not_after, now_s) == 0 ||
+	    (is_of_pool || !kith_lifetime_is_long(c.serial, c.not_after, now_s) ||
 	     has_renewer(r, &c))) {
 		const int64_t life_s = kith_lifetime_s(c.serial, c.not_after, now_s);
 
@@ -269,7 +269,6 @@ static void note_member(struct kith_app *s, const struct kith_member *m)
 		memcpy(entry->name, m->name, strnlen(m->name, KITH_NAME_MAX));
 	}
 	entry->not_after = m->certificate_not_after;
-	entry->long_days = kith_member_long_days(m, s->t.unix_ms / 1000);
 	entry->dropped = KITH_NEVER;
 	if (!kith_expiry_is_refused(s, m->certificate_not_after))
 		entry->was_running = is_running;

@@ -42,7 +42,6 @@ struct kith_expired_member {
 	struct kith_mid mid;
 	char name[KITH_NAME_MAX + 1];
 	uint32_t not_after;
-	int long_days;
 	bool was_running; /* while peers still accepted it */
 	kith_us dropped;  /* KITH_NEVER: still listed */
 };
@@ -53,8 +52,8 @@ void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct
  * If it ends with its signer, as with a ticket, the signer's lifetime counts. */
 bool kith_expiry_is_within(const struct kith_node *node, const struct kith_member *m, int64_t now_s,
 			   int64_t days);
-/* Returns kith_long_days() of the member's certificate. */
-int kith_member_long_days(const struct kith_member *m, int64_t now_s);
+/* Returns kith_lifetime_is_long() of the member's certificate. */
+bool kith_member_is_long_lived(const struct kith_member *m, int64_t now_s);
 /* Returns whether peers refuse a certificate with this expiry. */
 bool kith_expiry_is_refused(const struct kith_app *s, uint32_t not_after);
 void kith_expiry_tick(struct kith_app *s);

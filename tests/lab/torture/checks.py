@@ -109,7 +109,7 @@ def observe(d):
             facts["drain", sid] = s["note"] if s["maintenance"] else ""
     left = datetime.datetime.fromisoformat(member["certificate_not_after"].replace("Z", "+00:00"))
     days = round((left.timestamp() - time.time()) / 86400)
-    facts["certificate", "days"] = days if days > 400 else None
+    facts["certificate", "days"] = days if 400 < days <= 3000 else None  # the range of a renewal's step
     return facts, own
 
 

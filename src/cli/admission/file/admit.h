@@ -10,6 +10,7 @@
 #include "seal/identity.h"
 #include "wire/record.h"
 
+/* An admission lasts ..._MAX days by default, and a renewal at least about KITH_ADMIT_DAYS. */
 enum { KITH_ADMIT_DAYS = 400, KITH_ADMIT_SPREAD_DAYS = 30, KITH_ADMIT_DAYS_MAX = 3650,
        KITH_ADMIT_DAYS_ANY };
 
@@ -18,14 +19,14 @@ struct kith_admit {
 	const char *name;
 	const char *zone;      /* "" for none */
 	const char *services;  /* patterns, blank-separated; "" for none */
-	unsigned long days;    /* ..._ANY: 370 to 400, so that not all end at once */
+	unsigned long days;    /* ..._ANY: the default */
 	uint8_t identity[KITH_KEY_LEN]; /* public key */
 	bool external;         /* services also at addresses that are not its own */
 	uint8_t withheld;      /* of KITH_RIGHT_EVENT and KITH_RIGHT_QUERY, which are granted by default */
 	uint8_t other_rights;  /* that no flag grants, and that a renewal keeps */
 	uint64_t serial;       /* 0: the time of signing */
 	uint32_t not_after;    /* 0: by `days` */
-	const struct kith_certificate *former; /* that it replaces; NULL: as in the signing log */
+	const struct kith_certificate *former; /* that it renews; NULL: as in the signing log */
 	struct kith_absence_choice absence; /* for the file; no certificate has it */
 	bool is_renewal;       /* as it is told of in the list of what was issued */
 };

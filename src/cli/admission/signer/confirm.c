@@ -121,6 +121,13 @@ static bool has_damaged_log(const struct kith_confirm *x, const struct kith_mid 
 
 /* --- comparing ------------------------------------------------------------------------------- */
 
+/* A renewal repeats the time from the serial to the end. The serial stays, to be outranked. */
+static void take_lifetime(const struct kith_signed_entry *last, struct kith_certificate *cert)
+{
+	cert->not_after =
+		(uint32_t)(cert->serial / 1000 + last->cert.not_after - last->cert.serial / 1000);
+}
+
 /* kithd could replay a genuine certificate from before a new name or zone, or a loss of rights.
  * The signing log knows better, except that of a renewer, which never decides rights. */
 static enum kith_exit undo_replay(struct kith_cli *c, const struct kith_confirm *x,
@@ -144,7 +151,7 @@ static enum kith_exit undo_replay(struct kith_cli *c, const struct kith_confirm 
 			*last->cert.zone != '\0' ? " in zone " : " in no zone", last->cert.zone);
 	if (x->is_auto || last->cert.serial / 1000 <= cert->serial / 1000)
 		return KITH_EXIT_YES;
-	cert->not_after = last->cert.not_after;
+	take_lifetime(last, cert);
 	if (last->has_rights)
 		cert->rights &= last->cert.rights;
 	if (!kith_globs_cover(last->cert.roles, cert->roles))
@@ -162,7 +169,7 @@ static void restore(const struct kith_signed_entry *last, struct kith_certificat
 	memcpy(cert->name, last->cert.name, sizeof(cert->name));
 	memcpy(cert->zone, last->cert.zone, sizeof(cert->zone));
 	memcpy(cert->roles, last->cert.roles, sizeof(cert->roles));
-	cert->not_after = last->cert.not_after;
+	take_lifetime(last, cert);
 	cert->rights = last->has_rights ? last->cert.rights : cert->rights & last->cert.rights;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/admission/signer/gate.h"
 
+#include "base/cur.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/admission/file/admit_io.h"
@@ -175,37 +176,40 @@ static enum kith_exit sign_certificate(struct kith_cli *c,
 	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &entry) : got;
 }
 
-/* Returns 0 for a new identity. A signer whose clock was ahead has granted only the lifetime. The
- * log shows that lifetime, but a serial may be ahead merely to outrank another. */
-static int64_t former_end_s(const struct kith_signer *s, const struct kith_admit *m, int64_t now_s)
+/* Returns the lifetime of the certificate that is renewed, or 0 if it is unknown. A serial may be
+ * ahead merely to outrank another, and then only the log shows the lifetime. A ticket's host has
+ * chosen its own serial, so it keeps only the time that is left. */
+static int64_t former_life_s(const struct kith_signer *s, const struct kith_admit *m, int64_t now_s)
 {
+	const struct kith_certificate *old = m->former;
 	const struct kith_signed_entry *logged;
 	struct kith_mid id;
-	int64_t ahead_s;
 
+	if (old != NULL && kith_chain_is_of_ticket(&s->chain, old))
+		return old->not_after - now_s;
+	if (old != NULL && (int64_t)(old->serial / 1000) <= now_s + DAY_S)
+		return old->not_after - (int64_t)(old->serial / 1000);
 	kith_mid_make(&id, m->identity);
 	logged = kith_signed_find(&s->log, &id);
-	if (m->former != NULL && (int64_t)(m->former->serial / 1000) <= now_s + DAY_S &&
-	    (m->is_renewal || logged == NULL ||
-	     logged->cert.serial / 1000 <= m->former->serial / 1000))
-		return m->former
-			->not_after; /* kith_confirm() has compared a renewal with the logs */
-	if (logged == NULL)
-		return 0;
-	ahead_s = (int64_t)(logged->cert.serial / 1000) - now_s;
-	return logged->cert.not_after - (ahead_s > DAY_S ? ahead_s : 0);
+	return logged != NULL ? logged->cert.not_after - (int64_t)(logged->cert.serial / 1000) : 0;
 }
 
-/* Only --days shortens a certificate. None may outlast a revocation that is signed now. */
-static void keep_later_end(const struct kith_signer *s, const struct kith_admit *m,
-			   struct kith_certificate *cert)
+/* A renewal repeats the host's lifetime, so it neither shortens a long certificate nor turns a short
+ * one into ten years. Its minimum is 370 to 400 days, by the host's key, so that hosts do not expire
+ * together. A pool renews its hosts, so it gives that minimum to a new host too. No certificate may
+ * outlast a revocation that is signed now. */
+static void set_renewed_end(const struct kith_signer *s, const struct kith_admit *m,
+			    struct kith_certificate *cert)
 {
 	const int64_t now_s = (int64_t)(kith_admit_unix_ms() / 1000);
-	const int64_t latest_s = now_s + (int64_t)KITH_ADMIT_DAYS_MAX * DAY_S;
-	const int64_t end_s = former_end_s(s, m, now_s);
+	const int64_t max_s = (int64_t)KITH_ADMIT_DAYS_MAX * DAY_S;
+	const int64_t min_s = (int64_t)KITH_ADMIT_DAYS * DAY_S -
+			      kith_get_u32(m->identity) % (KITH_ADMIT_SPREAD_DAYS * DAY_S);
+	const int64_t life_s = former_life_s(s, m, now_s);
 
-	if (m->days == KITH_ADMIT_DAYS_ANY && m->not_after == 0 && end_s > cert->not_after)
-		cert->not_after = (uint32_t)(end_s < latest_s ? end_s : latest_s);
+	cert->not_after = (uint32_t)(now_s + (life_s < min_s   ? min_s
+					      : life_s < max_s ? life_s
+							       : max_s));
 }
 
 static enum kith_exit fit_certificate(struct kith_cli *c, const struct kith_signer *s,
@@ -230,10 +234,11 @@ enum kith_exit kith_gate_certify(struct kith_cli *c, const struct kith_signer *s
 		got = kith_gate_check_retired(c, s, &s->current.own);
 	if (got == KITH_EXIT_YES)
 		got = kith_gate_check_host(c, s, m, NULL);
-	if (got == KITH_EXIT_YES) {
-		keep_later_end(s, m, &cert);
+	if (m->days == KITH_ADMIT_DAYS_ANY && m->not_after == 0 &&
+	    (m->is_renewal || s->chain.is_pool))
+		set_renewed_end(s, m, &cert);
+	if (got == KITH_EXIT_YES)
 		got = fit_certificate(c, s, &cert);
-	}
 	if (got == KITH_EXIT_YES && gives_keys)
 		got = check_new_file(c, s);
 	return got == KITH_EXIT_YES ? sign_certificate(c, s->file, &cert, m->is_renewal, f) : got;

@@ -156,32 +156,23 @@ static void the_longest_words_still_fit(void **state)
 	assert_int_equal(kith_admit_check(&cli, &m), KITH_EXIT_USAGE);
 }
 
-static void hosts_admitted_at_once_do_not_end_at_once(void **state)
+static void an_admission_lasts_ten_years(void **state)
 {
 	struct kith_admit m = words("web-1");
-	const int64_t day_s = 86400, now = time(NULL);
-	uint32_t not_after, first = 0, last = 0;
+	const int64_t end_s = time(NULL) + 3650 * INT64_C(86400);
 	struct kith_idfile f;
 
 	(void)state;
 	m.days = KITH_ADMIT_DAYS_ANY;
-	for (int i = 0; i < 20; i++) {
-		assert_int_equal(kith_admit_key(&cli, seed), KITH_EXIT_YES);
-		assert_int_equal(kith_admit_identity(&cli, seed, m.identity, NULL), KITH_EXIT_YES);
-		assert_int_equal(kith_gate_certify_founder(&cli, &authority, &m, &f), KITH_EXIT_YES);
-		not_after = kith_admit_certificate(&f).not_after;
-		assert_in_range(not_after, now + 370 * day_s, now + 400 * day_s + 60);
-		first = i == 0 || not_after < first ? not_after : first;
-		last = not_after > last ? not_after : last;
-	}
-	assert_true(last - first > 5 * day_s); /* twenty times within five of thirty days: never */
+	assert_int_equal(kith_gate_certify_founder(&cli, &authority, &m, &f), KITH_EXIT_YES);
+	assert_in_range(kith_admit_certificate(&f).not_after, end_s, end_s + 60);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(keys_are_fresh, setup),
-		cmocka_unit_test_setup(hosts_admitted_at_once_do_not_end_at_once, setup),
+		cmocka_unit_test_setup(an_admission_lasts_ten_years, setup),
 		cmocka_unit_test_setup(an_admitted_member_is_judged_good, setup),
 		cmocka_unit_test_setup(without_services_no_right_to_offer_any, setup),
 		cmocka_unit_test_setup(what_is_not_ours_is_refused, setup),

@@ -236,15 +236,15 @@ static void a_long_certificate_warns_early_and_stays_long(void **state)
 	w.node->has_authority = true; /* a renewer that covers nobody */
 	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
 	set_lifetime(0, 3650, 89);
-	rpc_holds(ask("kith.status", "{}"), "kith renew web-1 --days 3650','note':false}]}");
+	rpc_holds(ask("kith.status", "{}"), "kith renew web-1','note':false}]}");
 	set_lifetime(0, 730, -1);
-	rpc_holds(ask("kith.status", "{}"), "kith renew web-1 --days 730 --file'");
+	rpc_holds(ask("kith.status", "{}"), "kith renew web-1 --file'");
 	set_lifetime(0, 3650, 3650);
 	set_lifetime(1, 3650, 89);
 	rpc_holds(ask("kith.status", "{}"), "1 other host expires within 90 days");
-	rpc_holds(ask("kith.status", "{}"), "kith renew --all --within 90 --days 3650','note':true}]}");
+	rpc_holds(ask("kith.status", "{}"), "kith renew --all --within 90','note':true}]}");
 	set_lifetime(2, 400, 20);
-	rpc_holds(ask("kith.status", "{}"), "kith renew db-1 --days 3650'");
+	rpc_holds(ask("kith.status", "{}"), "kith renew --all --within 90'");
 	set_lifetime(1, 3650, 3650);
 	rpc_holds(ask("kith.status", "{}"), "kith renew --all --within 30;");
 }
