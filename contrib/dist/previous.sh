@@ -27,5 +27,4 @@ use_previous() {
 		make -C "$OLD_TREE/build" -s -j"${jobs:?}" install || return
 	fi
 	export OLD_KITH="$OLD_TREE/build/kith" OLD_KITHD="$OLD_TREE/build/kithd" OLD_PREFIX="$OLD_TREE/build/prefix"
-	export KITHD_OLD="$OLD_KITHD"
 }
