@@ -111,7 +111,8 @@ static enum kith_exit open_signer(struct kith_cli *c, const struct kith_args *a,
 		warn_unchecked(c, s->known.is_complete ? "the kithd of KITH_VIA does not know this authority"
 						       : s->silence.message);
 	if (c->failure.exit != KITH_EXIT_YES ||
-	    !kith_former_ask_host(&member, s, m->name, kith_args_has(a, "key") ? m->identity : NULL, listed))
+	    !kith_former_ask_host(&member, s, m->name, kith_args_has(a, "key") ? m->identity : NULL,
+				  listed))
 		*listed->name = '\0';
 	kith_ssh_close(&member);
 	return c->failure.exit;

@@ -180,33 +180,6 @@ static bool is_service(struct kith_request *r, struct kith_bytes name)
 	return kith_directory_update(d) == 0 && kith_directory_offers(d, name).count > 0;
 }
 
-/* `name` is a name that several members have, or the beginning of several ids. */
-static void refuse_ambiguous(struct kith_request *r, struct kith_bytes name)
-{
-	enum { SHOWN_MAX = 8 };
-	char message[500];
-	struct kith_member m;
-	struct kith_text t;
-	unsigned count = 0;
-
-	kith_text_init(&t, message, sizeof(message));
-	kith_text_str(&t, "several members are called '");
-	kith_text_mem(&t, (const char *)name.p, name.len < 64 ? name.len : 64);
-	kith_text_str(&t, "'");
-	for (uint32_t cursor = 0; kith_node_members(r->s->host.node, &cursor, &m);) {
-		if ((!kith_member_name_matches(m.name, name) && !kith_member_id_matches(&m.mid, name)) ||
-		    ++count > SHOWN_MAX)
-			continue;
-		kith_text_str(&t, count == 1 ? ": " : ", ");
-		kith_text_hex(&t, m.mid.b, sizeof(m.mid.b));
-		kith_text_str(&t, " (");
-		kith_text_str(&t, kith_status_name(m.status));
-		kith_text_str(&t, ")");
-	}
-	kith_text_str(&t, count > SHOWN_MAX ? " and more" : "");
-	kith_reply_refuse(r, KITH_CALL_AMBIGUOUS, message, "give its id: kith members --all -v");
-}
-
 static bool find(struct kith_request *r, struct kith_bytes name, bool prefers_absent, struct kith_member *m)
 {
 	struct kith_revoked revocation;
@@ -220,7 +193,7 @@ static bool find(struct kith_request *r, struct kith_bytes name, bool prefers_ab
 	if (rc == 0)
 		return true;
 	if (rc == KITH_EFULL) {
-		refuse_ambiguous(r, name);
+		kith_native_refuse_ambiguous(r, name);
 		return false;
 	}
 	if (kith_reply_if_unready(r))
@@ -270,7 +243,7 @@ void kith_native_member(struct kith_request *r)
 	 * operator meant the newcomer. */
 	if (!is_sole && r->c != NULL && kith_member_name_matches(m.name, kith_arg_text(r, "name")) &&
 	    is_contested(r->s->host.node, &m)) {
-		refuse_ambiguous(r, kith_bytes_of(m.name));
+		kith_native_refuse_ambiguous(r, kith_bytes_of(m.name));
 		return;
 	}
 	kith_reply_ok(r);
