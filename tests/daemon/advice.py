@@ -50,7 +50,7 @@ def last_day(host, *authority):
 
 
 def lifetimes():
-    _, a = cluster()
+    clock, a = cluster()
     check("init signs for ten years", last_day(a) == 3650)
     a.mock_ssh()
     key = a.kith("-q", "init", "--identity", "--state", "c").stdout.strip()
@@ -68,6 +68,14 @@ def lifetimes():
     check("a pool signs for about a year", 370 <= last_day(a, "-a", "app.pool") <= 400)
     a.kith("ticket", *ROOT)
     check("and a ticket lasts a week", last_day(a, *ROOT) == 7)
+    shop = Host("shop", clock)
+    shop.install(a.kith("ticket", "-a", "app.pool").stdout, "-n", "shop")
+    shop.start(a)
+    until(lambda: a.sees(shop))
+    a.kith("renew", "shop", "-a", "app.pool")
+    check("a pool renews by hand for about a year", 370 <= last_day(a, "-a", "app.pool") <= 400)
+    a.kith("renew", "shop", *ROOT)
+    check("a host that leaves its pool gets ten years", last_day(a, *ROOT) == 3650)
 
 
 def renewals():

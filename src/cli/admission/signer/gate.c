@@ -176,17 +176,20 @@ static enum kith_exit sign_certificate(struct kith_cli *c,
 	return got == KITH_EXIT_YES ? kith_issued_add(c, authority, &entry) : got;
 }
 
-/* Returns the lifetime of the certificate that is renewed, or 0 if it is unknown. A serial may be
- * ahead merely to outrank another, and then only the log shows the lifetime. A ticket's host has
- * chosen its own serial, so it keeps only the time that is left. */
+/* Returns the lifetime that a renewal repeats, or 0 if it is unknown.
+ * - A ticket's host has chosen its own serial, so a pool keeps only the time that is left.
+ * - Taking a host out of a ticket or a pool admits it, since no pool renews it afterwards.
+ * - A serial may be ahead merely to outrank another, and then only the log shows the lifetime. */
 static int64_t former_life_s(const struct kith_signer *s, const struct kith_admit *m, int64_t now_s)
 {
 	const struct kith_certificate *old = m->former;
 	const struct kith_signed_entry *logged;
 	struct kith_mid id;
 
-	if (old != NULL && kith_chain_is_of_ticket(&s->chain, old))
+	if (old != NULL && s->chain.is_pool)
 		return old->not_after - now_s;
+	if (old != NULL && kith_chain_is_of_ticket(&s->chain, old))
+		return (int64_t)KITH_ADMIT_DAYS_MAX * DAY_S;
 	if (old != NULL && (int64_t)(old->serial / 1000) <= now_s + DAY_S)
 		return old->not_after - (int64_t)(old->serial / 1000);
 	kith_mid_make(&id, m->identity);
