@@ -274,7 +274,7 @@ def shorter_heir():
         Path("none.conf").touch()
         c = Cluster()
         c.kith("authority", "pool", "app", "--name", "n*")
-        c.kith("authority", "vouch", "site", "--name", "s*")
+        site = c.ask("authority", "vouch", "site", "--name", "s*")["id"]
         renewer_id = c.renewer("r", *ROOT)
         c.kith("authority", "vouch", "new", "--vouches", "--external", *limit, *ROOT)
         c.kith("renew", "a", "--days", "9", *HEIR)
@@ -282,6 +282,7 @@ def shorter_heir():
         said = c.kith("authority", "retire", "--heir", "new.authority", *ROOT).stderr
         check("the retirement names a ticket whose new hosts would outlast the limit",
               re.findall(r"new hosts of ticket (\w+)", said) == tickets[:1], said)
+        check("and such a delegate", re.findall(r"new hosts of delegate (\w+)", said) == [site], said)
         c.join("n1", c.kith("ticket", "-a", "app.pool").stdout, "-n", "n1")
         admitted = c.admit("s1", "-a", "site.authority")
         c.kith("renew", "--auto", "-a", "app.pool")
