@@ -517,8 +517,8 @@ static void a_hub_advertises_its_seed_address_in_each_network(void **state)
 	(void)state;
 	for (int round = 0; round < 2; round++, own = choose(own)) {
 		assert_int_equal(own.count, 2);
-		assert_true(kith_addr_eq(&own.addrs[0], &w.seed_addrs[1]));
-		assert_true(kith_addr_eq(&own.addrs[1], &w.seed_addrs[0]));
+		assert_true(kith_addr_eq(&own.addrs[0], &w.seed_addrs[0]));
+		assert_true(kith_addr_eq(&own.addrs[1], &w.seed_addrs[1]));
 	}
 	assert_true(kith_selector_read_advertise(&w.in.configured.all[0], "10.1.0.1"));
 	assert_int_equal(choose(own).count, 1);
@@ -526,6 +526,19 @@ static void a_hub_advertises_its_seed_address_in_each_network(void **state)
 	/* A second address in a network may be a floating one. */
 	assert_int_equal(with_own_seeds(KITH_MESH_PARTIAL, address(4, 1, 2)).count, 1);
 	assert_int_equal(with_own_seeds(KITH_MESH_PARTIAL, address(4, 2, 2)).count, 1);
+}
+
+static void a_member_stays_in_the_network_of_a_hubs_first_address(void **state)
+{
+	(void)state;
+	(void)with_own_seeds(KITH_MESH_PARTIAL, address(4, 2, 1));
+	for (unsigned i = 0; i < 2; i++)
+		w.seeds[i].addr = w.seed_addrs[i] = address(4, i + 1, FIRST_PEER);
+	for (unsigned i = 0; i < MEMBERS; i++)
+		w.members[i] = (struct kith_member){.status = KITH_STATUS_ALIVE,
+						    .addrs = {w.seed_addrs[0], w.seed_addrs[1]},
+						    .addr_count = 2};
+	assert_int_equal(choose((struct kith_advertised){0}).addrs[0].ip[1], 1);
 }
 
 static void a_hub_advertises_the_present_address_of_its_name(void **state)
@@ -556,6 +569,7 @@ int main(void)
 		cmocka_unit_test(the_addresses_stay_while_no_route_leads_to_a_peer),
 		cmocka_unit_test(a_hub_advertises_its_seed_address),
 		cmocka_unit_test(a_hub_advertises_its_seed_address_in_each_network),
+		cmocka_unit_test(a_member_stays_in_the_network_of_a_hubs_first_address),
 		cmocka_unit_test(a_hub_advertises_the_present_address_of_its_name),
 	};
 
