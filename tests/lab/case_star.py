@@ -302,6 +302,8 @@ def lone_host(lab):
     check("and over HTTP", hosts_in(output(begin_get(host, "/v1/health/service/web?passing"))) == {"h2"})
     found = [ask(name) for name in ("far.service", "h1.node", "blue.web.service", "web.service.other")]
     check("but it denies nothing", found == ["SERVFAIL 0"] * 4, found)
+    check("is not its only peer", ask("web.service.peers") == "SERVFAIL 0")
+    check("promotes no standby", ask("db.service") == "SERVFAIL 0")
     shown = output(begin_get(host, "/kith/v1/pick/web?key=k"))
     check("and takes no key for itself", "not_ready" in shown, shown)
     check("nor is it ready", not host.kith("status")["sync"]["ready"])
@@ -323,5 +325,6 @@ if __name__ == "__main__":
                blocked_udp, lost_hub], cluster=False, conf=CONF),
         scene([unadvertised_hub], hosts=3, families="4", cluster=False, conf=CONF),
         scene([hub_whose_name_has_a_private_address], hosts=2, families="4", cluster=False, conf=CONF),
-        scene([lone_host], hosts=2, families="4", cluster=False, conf="[service.web]\nport = 80\n"),
+        scene([lone_host], hosts=2, families="4", cluster=False,
+              conf="[service.web]\nport = 80\n[service.db]\nport = 5432\nweight = 0\n"),
         scene([cure_in_a_full_mesh], hosts=3, families="4", conf="[service.web]\nport = 80\n"))
