@@ -31,13 +31,16 @@ ready_limit() { # UNIT STATE [LIMIT]
 		eval "$(cat)"' kithd | tail -n 1
 }
 check "a tunnel waits only briefly for kithd" test "$(ready_limit wg-quick@wg0.service waiting)" = 10s
-check "a tunnel that is starting keeps the whole wait" test "$(ready_limit wg-quick@wg0.service running)" = 45s
-check "and so does any other unit" test "$(ready_limit nginx.service waiting)" = 45s
+check "a tunnel that is starting keeps the whole wait" test "$(ready_limit wg-quick@wg0.service running)" = 60s
+check "and so does any other unit" test "$(ready_limit nginx.service waiting)" = 60s
 check "OpenVPN does not wait for name lookups, so it shortens nothing" \
-	test "$(ready_limit openvpn-client@office.service waiting)" = 45s
+	test "$(ready_limit openvpn-client@office.service waiting)" = 60s
+line_s=$(sed -n 's/^#define KITH_READY_LINE_US (\([0-9]*\) .*/\1/p' "$top_srcdir/src/core/node/readiness.h")
+check "the wait outlasts that of a branch for its line" \
+	test "$(ready_limit nginx.service waiting | tr -d s)" -gt $((line_s + 10))
 limit_is() { [ "$(ready_limit "${3-nginx.service}" waiting "$1")" = "$2" ]; } # VALUE LIMIT [UNIT]
 check "a drop-in may use a duration that only kith knows" limit_is 5000000000ns 5000000000ns
-check "a value that is no time span keeps the usual limit" limit_is soon 45s
+check "a value that is no time span keeps the usual limit" limit_is soon 60s
 check "also if it looks like an option" limit_is --version 10s wg-quick@wg0.service
 
 if ! command -v systemd-analyze >/dev/null; then

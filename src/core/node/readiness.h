@@ -26,7 +26,7 @@
 #define KITH_READY_SEEDS_US (30 * KITH_SECOND)
 /* A lone host that may have peers waits until they must have dialled their seeds. */
 #define KITH_READY_ALONE_US (12 * KITH_SECOND)
-/* A branch waits this long for its line, as the boot does: a router may start later than its hosts. */
+/* A branch waits this long for its line, because a router may start later than its hosts. */
 #define KITH_READY_LINE_US (45 * KITH_SECOND)
 /* A refusal shows for this long that other hosts run. The node reports one a minute. */
 #define KITH_READY_REFUSAL_US (90 * KITH_SECOND)
