@@ -229,6 +229,24 @@ static void a_restart_opens_no_path_that_was_closed(void **state)
 	cluster_free(&c);
 }
 
+static void a_path_that_closes_after_a_restart_stays_closed(void **state)
+{
+	struct cluster *c = mesh_new(2, 0, 2);
+	struct mesh_path path = {SHOP, TILL, KITH_REACH_DIRECT};
+
+	(void)state;
+	mesh_place(c, TILL, SHOP);
+	mesh_settle(c);
+	announce_and_stop(c, SHOP);
+	mesh_start(c, SHOP);
+	mesh_wait_reach(c, SHOP, TILL, KITH_REACH_DIRECT, 5 * S);
+	mesh_place(c, TILL, TILL);
+	cluster_wait(c, 60 * S, lacks_path, &path, "the path closes");
+	restart_beside(c, SHOP, TILL, false);
+	assert_false(cluster_try_wait(c, 20 * S, mesh_has_reach, &path));
+	cluster_free(&c);
+}
+
 static void a_restart_keeps_the_leading_address_of_a_restarting_member(void **state)
 {
 	struct cluster *c = mesh_running(2, 2, 0);
@@ -279,6 +297,7 @@ int main(void)
 		cmocka_unit_test(a_restart_keeps_which_members_were_reached),
 		cmocka_unit_test(a_restart_keeps_the_path_to_a_restarting_member),
 		cmocka_unit_test(a_restart_opens_no_path_that_was_closed),
+		cmocka_unit_test(a_path_that_closes_after_a_restart_stays_closed),
 		cmocka_unit_test(a_restart_keeps_the_leading_address_of_a_restarting_member),
 		cmocka_unit_test(a_restarting_member_has_no_path_at_a_new_address),
 	};

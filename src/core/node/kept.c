@@ -92,7 +92,7 @@ static enum kith_kept_path path_of(const struct head *h)
 {
 	if ((h->flags & FLAG_REACHED) == 0)
 		return KITH_KEPT_PATH_NONE;
-	if ((h->flags & FLAG_PATH_LOST) != 0)
+	if ((h->flags & FLAG_PATH_OPEN) == 0)
 		return KITH_KEPT_PATH_FORMER;
 	return (h->flags & FLAG_LATER_ADDRESS) != 0 ? KITH_KEPT_PATH_LATER : KITH_KEPT_PATH_FIRST;
 }

@@ -13,8 +13,8 @@
  *	or it was expelled or expired
  *	flag 3: the member is restarting and silent
  *	Only in a partial mesh: flag 4: the forgotten member had failed; flag 5: the host was a hub;
- *	flag 6: the host has reached the member directly, and by default does so at its first address;
- *	with flag 4: at a later address; with flag 7: no longer
+ *	flag 6: the host has reached the member directly; flag 7: it still does, at its first address,
+ *	or with flag 4 at a later one
  *	`since` of a mark: the last answer from a member on this node's port
  *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
  *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32; of a tomb:

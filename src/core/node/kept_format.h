@@ -14,7 +14,7 @@ enum {
 };
 enum { FLAG_VERDICT = 1 << 4 }; /* of a tombstone; the branches of a hub depend on its verdicts */
 enum { FLAG_HUB = 1 << 5, FLAG_REACHED = 1 << 6 };
-enum { FLAG_LATER_ADDRESS = 1 << 4, FLAG_PATH_LOST = 1 << 7 }; /* of a member, with FLAG_REACHED */
+enum { FLAG_LATER_ADDRESS = 1 << 4, FLAG_PATH_OPEN = 1 << 7 }; /* of a member, with FLAG_REACHED */
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5, FORMER = 6 };
 _Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,

@@ -60,9 +60,9 @@ static int finish(struct kith_node *n, struct kith_wr *w, struct kith_bytes *ent
 static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_bytes *entry)
 {
 	static const uint8_t path_flags[] = {
-		[KITH_KEPT_PATH_FORMER] = FLAG_REACHED | FLAG_PATH_LOST,
-		[KITH_KEPT_PATH_FIRST] = FLAG_REACHED,
-		[KITH_KEPT_PATH_LATER] = FLAG_REACHED | FLAG_LATER_ADDRESS};
+		[KITH_KEPT_PATH_FORMER] = FLAG_REACHED,
+		[KITH_KEPT_PATH_FIRST] = FLAG_REACHED | FLAG_PATH_OPEN,
+		[KITH_KEPT_PATH_LATER] = FLAG_REACHED | FLAG_PATH_OPEN | FLAG_LATER_ADDRESS};
 	const struct kith_bytes certificate = p->certificate->fact.raw;
 	const struct kith_bytes record = p->record->fact.raw;
 	const bool is_unreported = kith_evidence_is_unreported(p);
