@@ -456,11 +456,12 @@ def a_check_of_a_cluster_name_ignores_a_public_wildcard(w):
 
 
 def a_service_at_a_name_of_etc_hosts_has_that_address(w):
-    w.hosts.write_text("192.0.2.77 listed.test short\n192.0.2.78 t4.test\n127.0.1.1 self.test own.test\n")
+    w.hosts.write_text("192.0.2.77 listed.test short\n192.0.2.78 t4.test\n127.0.1.1 self.test own.test\n"
+                       "127.0.0.1 localhost hub.test\n")
     w.restart(("hosts: files dns", "127.0.0.1\nsearch test"))
     for i, (host, wanted) in enumerate([("listed.test", "192.0.2.77"), ("short", "192.0.2.77"),
                                         ("t4.test", "192.0.2.78"), ("self.test", "10.9.0.1"),
-                                        ("own.test", "127.0.1.1"), ("db", None)]):
+                                        ("own.test", "127.0.1.1"), ("hub.test", "10.9.0.7"), ("db", None)]):
         w.register(f"listed{i}", host)
         answer = send_query(w.kithd.connect("dns"), f"listed{i}").recv(512)
         found = socket.inet_ntoa(answer[-4:]) if answer[9] == 1 else None
