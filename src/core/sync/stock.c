@@ -153,9 +153,7 @@ static bool awaits_page(const struct kith_service_entries *os, const struct kith
 	       page_seq > kith_inventory_seq(os, s->key);
 }
 
-/* A deleted record is wanted only from a peer that ignores the inventory: see return_to_owner(). */
-static bool is_wanted_record(const struct kith_node *n, const struct kith_peer *p, struct kith_bytes blob,
-			     const uint8_t *entry)
+static bool is_wanted_record(const struct kith_node *n, const struct kith_peer *p, const uint8_t *entry)
 {
 	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 	const uint32_t seq = kith_get_u32(entry + KITH_SERVICE_KEY);
@@ -163,7 +161,7 @@ static bool is_wanted_record(const struct kith_node *n, const struct kith_peer *
 		kith_get_u64(entry + KITH_SERVICE_KEY + 4) == 0 || kith_inventory_page(entry) >= 0;
 
 	if (!is_deleted && kith_inventory_omits(os, entry, seq))
-		return listed_inventory_seq(blob, entry) >= kith_inventory_seq(os, entry);
+		return false;
 	return kith_catalogue_has_room(n, p, entry, seq, is_deleted);
 }
 
@@ -199,7 +197,7 @@ static bool merge(struct kith_node *n, struct kith_sync *y, const struct kith_pe
 		    !pick(n, &y->bring, &p->record->mid, o->record->key))
 			return false;
 		if ((c > 0 || differs || (c == 0 && o->record->seq < seq)) &&
-		    y->want.count < KITH_SERVICES_MAX && is_wanted_record(n, p, blob, blob.p + i) &&
+		    y->want.count < KITH_SERVICES_MAX && is_wanted_record(n, p, blob.p + i) &&
 		    !pick(n, &y->want, &p->record->mid, blob.p + i))
 			return false;
 		at += c <= 0 ? 1 : 0;

@@ -97,6 +97,14 @@ static void an_ack_has_the_digest_only_if_needed(void **state)
 	assert_int_equal(m.k, kith_get_u32(people[1].id.mid.b + 4) | 1);
 }
 
+static void a_baseline_repairs_no_verdicts(void **state)
+{
+	(void)state;
+	f.n->disabled = KITH_FEATURE_VERDICTS;
+	declare_failed(1, 2);
+	assert_int_equal(ack_with(0), 0);
+}
+
 static void a_lasting_difference_is_compared_less_often(void **state)
 {
 	uint32_t requests = 0;
@@ -290,6 +298,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(an_ack_has_the_digest_only_if_needed),
+		TEST(a_baseline_repairs_no_verdicts),
 		TEST(a_lasting_difference_is_compared_less_often),
 		TEST(a_reply_names_the_differences),
 		TEST(requests_cover_a_long_list_in_turn),
