@@ -121,7 +121,7 @@ static void protect(struct kith_cli *c, const char *file, bool is_running)
 		fprintf(c->err, "kith: every user could read %s, so it is private now\n", file);
 	else if (kith_file_is_public(fd) && !is_running)
 		fprintf(c->err,
-			"kith: warning: every user can read %s, and kith cannot change its mode; "
+			"kith: warning: every user can read %s, and its mode cannot be changed; "
 			"provide it with mode 0600\n",
 			file);
 	close(fd);

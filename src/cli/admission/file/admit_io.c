@@ -115,8 +115,8 @@ void kith_admit_protect_output(struct kith_cli *c)
 	    st.st_size == 0)
 		(void)fchmod(STDOUT_FILENO, 0600);
 	if (!kith_file_make_private(STDOUT_FILENO))
-		fputs("kith: warning: every user can read the secret in the output file, and kith cannot change "
-		      "the file's mode; move it to a private place\n", c->err);
+		fputs("kith: warning: every user can read the secret in the output file, whose mode cannot be "
+		      "changed; move it to a private place\n", c->err);
 }
 
 static enum kith_exit print(struct kith_cli *c, const struct kith_admit *m,
