@@ -12,8 +12,8 @@ struct kith_agent_events {
 	struct kith_agent_queued *first, *last; /* owned */
 	uint32_t count;
 	bool has_lost;
-	bool is_informed;  /* at the last report */
-	uint64_t messages; /* kith_node_messages() at the last report */
+	bool is_informed;      /* at the last report */
+	uint64_t messages;     /* kith_node_messages() at the last report */
 	uint64_t delta_cursor; /* of kith_node_deltas() */
 	/* One for each member, by id: the node has no name for a member that it just forgot. */
 	struct kith_agent_name *names; /* owned */
