@@ -18,7 +18,7 @@ tests_of() {
 }
 
 targets_of() { # GUARD
-	tests_of "$1" | sed 's/\.c:.*//; s/.*:.*/kith kithd/'
+	tests_of "$1" | sed 's/\.c:.*//; s/.*definitions\.py:.*/kith kithd kith-check/; s/.*:.*/kith kithd/'
 }
 
 # cmocka 1.1.5 selects a test only by a call, so a preloaded library makes that call.

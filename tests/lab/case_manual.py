@@ -43,7 +43,7 @@ RENEWER = [("web-1", "kith authority renewer web-1 | kith renew --install -")]
 POOL = [("web-1", "kith authority pool app && kith renew --install app.pool"),
         ("web-1", "kith ticket -a app.pool | ssh root@app-1 kith join -"),
         ("app-1", "systemctl start kithd && kith wait ready")]
-AGENT = [("web-1", "umask 077; kith init prod && kith admit app >FILE")]
+AGENT = [("web-1", "kith init prod && kith admit app >FILE")]
 WEB = [("web-1", "kith register web:8080 --tag v2")]
 WEB_2 = [("web-1", "kith register web:8081 --id second")]
 WEBD = [("web-1", "touch health; printf '#!/bin/sh\\nexec python3 -m http.server -b 127.0.0.1 8080' >webd;"
