@@ -25,9 +25,8 @@ static void on_item(void *ctx, const struct kith_ini_item *item)
 	KITH_ASSERT(strchr(item->key, '\n') == NULL && strchr(item->value, '\n') == NULL);
 }
 
-static bool stands_alone(void *ctx, const struct kith_ini_indented *line)
+static bool stands_alone(const struct kith_ini_indented *line)
 {
-	(void)ctx;
 	KITH_ASSERT(*line->previous_key != '\0' && *line->text != '\0');
 	return !line->is_deeper;
 }

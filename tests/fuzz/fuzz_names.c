@@ -28,6 +28,11 @@ kith_us kith_clock_now(void)
 	abort();
 }
 
+int64_t kith_clock_unix_ms(void)
+{
+	return kith_clock_now() / KITH_MS;
+}
+
 static void restore(const char *name, const char *head, const void *bytes, size_t len)
 {
 	static struct kith_daemon d;
