@@ -43,6 +43,9 @@ check "a file that stays public draws a warning" warns powerless ticket
 chown 4001 ticket.join && chmod 644 ticket.join
 check "so does a ticket at the boot" warns powerless start --join-only --state booted ticket.join
 check "and the host joins all the same" test -s booted/cluster.join
+check "outside the boot, a public ticket draws a warning" \
+	warns env KITHD=/bin/true "$kith" start --state booted ticket.join
+check "and stays readable for other containers" has_access '4001:0 644' ticket.join
 "$kith" start --join-only --state booted ticket.join 2>err
 check "a boot that can makes the ticket private" has_access '4001:0 600' ticket.join
 check "and reports that" grep 'ticket.join, so it is private now' err

@@ -109,21 +109,20 @@ static void notify(struct kith_cli *c, const char *path, const char *ignored, co
 	memset(&c->failure, 0, sizeof(c->failure));
 }
 
-/* The file stays on the host, and provisioning tools write it with mode 0644. The watcher comes here every
- * few seconds, so only the start reports a failure. */
-static void protect(struct kith_cli *c, const char *file, bool is_running)
+/* The ticket of the boot stays on the host, and provisioning tools write it with mode 0644. Any other
+ * file may also serve containers of other users, so it draws only the warning. */
+static void protect(struct kith_cli *c, const char *file, bool is_boot)
 {
 	const int fd = strcmp(file, "-") != 0 ? open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
 
 	if (fd < 0)
 		return;
-	if (kith_file_is_public(fd) && kith_file_make_private(fd))
+	if (kith_file_is_public(fd) && is_boot && kith_file_make_private(fd))
 		fprintf(c->err, "kith: every user could read %s, so it is private now\n", file);
-	else if (kith_file_is_public(fd) && !is_running)
+	else if (kith_file_is_public(fd))
 		fprintf(c->err,
-			"kith: warning: every user can read %s, and its mode cannot be changed; "
-			"provide it with mode 0600\n",
-			file);
+			"kith: warning: every user can read %s%s; provide it with mode 0600\n",
+			file, is_boot ? ", and its mode cannot be changed" : "");
 	close(fd);
 }
 
@@ -142,7 +141,6 @@ static enum kith_exit offer(struct kith_cli *c, const struct kith_args *a, struc
 
 	if (is_member && strcmp(file, "-") != 0 && access(file, F_OK) != 0 && errno == ENOENT)
 		return KITH_EXIT_YES;
-	protect(c, file, is_running);
 	got = kith_join_read(c, file, &f);
 	if (got == KITH_EXIT_YES)
 		got = kith_install_file(in, c, &f, &e);
@@ -215,6 +213,7 @@ static enum kith_exit run_start(struct kith_cli *c, const struct kith_args *a)
 	enum kith_exit got = kith_install_find(&in, c, kith_args_get(a, "state"), NULL);
 
 	in.config_path[0] = '\0'; /* this verb writes no kith.conf */
+	protect(c, a->operands[0], kith_args_has(a, "join-only"));
 	if (got == KITH_EXIT_YES && kith_args_has(a, "join-only"))
 		return offer(c, a, &in, false, &last);
 	if (got == KITH_EXIT_YES)
