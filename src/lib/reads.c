@@ -37,6 +37,7 @@ static void describe(const struct kith_node *n, const struct kith_peer *p, struc
 	m->back_s = r->body.state == KITH_MEMBER_RESTARTING ? r->body.back_s : 0;
 	m->shutdown = m->back_s > 0 && (r->body.flags & KITH_MEMBER_SHUTDOWN) != 0;
 	m->absence_mode = (uint8_t)kith_member_body_absence(&r->body);
+	m->drained = (r->body.profile & KITH_MEMBER_DRAINED) != 0;
 	m->has_coordinate = coord != NULL;
 	if (coord != NULL)
 		m->coordinate = *coord;
@@ -82,6 +83,7 @@ void kith_node_self(const struct kith_node *n, struct kith_member *m)
 	m->addr_count = n->own->body.addr_count;
 	m->tags = n->own->body.tags;
 	m->absence_mode = (uint8_t)kith_member_body_absence(&n->own->body);
+	m->drained = (n->own->body.profile & KITH_MEMBER_DRAINED) != 0;
 	m->proto_min = KITH_PROTOCOL_MIN;
 	m->proto_max = KITH_PROTOCOL_MAX;
 	m->rights = n->own->certificate->c.rights;

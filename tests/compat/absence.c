@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The bytes of node.absence, as 1.7.0 writes them. Never edit them. */
+/* The bytes of node.absence, as 1.7.0 writes them, and of a host's drain. Never edit them. */
 #include "files/idfile.h"
 #include "wire/record.h"
 
@@ -42,6 +42,22 @@ static void the_member_record(void **state)
 	assert_int_equal(kith_member_body_absence(&read), KITH_ABSENCE_MODE_AUTO);
 }
 
+/* The drain has one of the two bits that 1.7.0 passes over, as the test above shows. */
+static void the_drain(void **state)
+{
+	const uint8_t wanted[45] = {[34] = KITH_MEMBER_ALIVE, [PROFILE_AT] = 0x52};
+	struct kith_member_body body = {.state = KITH_MEMBER_ALIVE,
+					.profile = 2 | KITH_MEMBER_DRAINED};
+	uint8_t bytes[KITH_RECORD_MAX];
+	size_t len = sizeof(bytes);
+
+	(void)state;
+	kith_member_body_set_absence(&body, KITH_ABSENCE_MODE_FAILURE);
+	assert_int_equal(kith_member_body_write(&body, bytes, &len), 0);
+	assert_int_equal(len, sizeof(wanted));
+	assert_memory_equal(bytes, wanted, len);
+}
+
 static void the_files(void **state)
 {
 	static struct kith_idfile ticket = {.cluster = "vectors",
@@ -70,6 +86,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_member_record),
+		cmocka_unit_test(the_drain),
 		cmocka_unit_test(the_files),
 	};
 

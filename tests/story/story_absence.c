@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* node.absence in the protocol. Each story also runs without the declaration, to show its effect. */
+/* node.absence and a host's drain in the protocol. Each story of node.absence also runs without the
+ * declaration, to show its effect. */
 #include "story/story.h"
 
 #include "sim/world/authorities.h"
@@ -173,6 +174,86 @@ static void only_a_change_signs_a_record(void **state)
 	cluster_free(&c);
 }
 
+static int drain(struct cluster *c, uint32_t i, bool drained)
+{
+	const int error = kith_node_set_drained(cluster_node(c, i), cluster_clock(c, i), drained);
+
+	process_tick(&c->nodes[i]);
+	return error;
+}
+
+static struct kith_member member_of(struct cluster *c, uint32_t observer, uint32_t who)
+{
+	struct kith_member m;
+
+	assert_true(cluster_member(c, observer, who, &m));
+	return m;
+}
+
+static void a_drain_and_its_end_reach_all_members(void **state)
+{
+	struct cluster *c = joined(SERVERS - 1, SERVERS, KITH_ABSENCE_MODE_FAILURE, 15201);
+	const uint32_t host = SERVERS - 1, seq = member_of(c, host, host).seq;
+	const kith_us began = cluster_now(c);
+
+	(void)state;
+	for (uint32_t changes = 1; changes <= 2; changes++) {
+		const bool drained = changes == 1;
+
+		assert_int_equal(drain(c, host, drained), 0);
+		assert_int_equal(drain(c, host, drained), 0);
+		cluster_run(c, S);
+		for (uint32_t i = 0; i < SERVERS; i++) {
+			const struct kith_member m = member_of(c, i, host);
+
+			assert_int_equal(m.drained, drained);
+			assert_int_equal(m.seq, seq + changes);
+			assert_int_equal(m.absence_mode, KITH_ABSENCE_MODE_FAILURE);
+			assert_false(member_of(c, i, 0).drained);
+		}
+	}
+	assert_int_equal(cluster_events(c, 0, KITH_EVENT_UPDATED, CLUSTER_ANY, began), 0);
+	cluster_free(&c);
+}
+
+static void a_drain_outlasts_a_shutdown_and_a_peers_restart(void **state)
+{
+	struct cluster *c = story_joined(3, 15202);
+
+	(void)state;
+	assert_int_equal(kith_node_set_drained(NULL, 0, true), KITH_EINVAL);
+	assert_int_equal(drain(c, 2, true), 0);
+	declare(c, 2, KITH_ABSENCE_MODE_FAILURE);
+	assert_int_equal(kith_node_shutdown(cluster_node(c, 2), cluster_clock(c, 2), 5), 0);
+	assert_int_equal(drain(c, 2, false), KITH_ESTATE);
+	cluster_run(c, S);
+	power_off(c, 2, 3);
+	cluster_keep(c, 0);
+	cluster_power_off(c, 1);
+	cluster_restart(c, 0);
+	cluster_run(c, S);
+	assert_true(member_of(c, 0, 2).shutdown);
+	assert_true(member_of(c, 0, 2).drained);
+	cluster_free(&c);
+}
+
+static void the_first_record_has_an_earlier_drain(void **state)
+{
+	struct cluster *c = story_new(1, 15203);
+	struct kith_member self;
+
+	(void)state;
+	cluster_start(c, 0);
+	assert_int_equal(kith_node_set_drained(cluster_node(c, 0), cluster_clock(c, 0), true), 0);
+	kith_node_self(cluster_node(c, 0), &self);
+	assert_int_equal(self.seq, 0);
+	assert_true(self.drained);
+	cluster_run(c, 2 * S);
+	assert_int_equal(member_of(c, 0, 0).seq, 1);
+	assert_true(member_of(c, 0, 0).drained);
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -182,6 +263,9 @@ int main(void)
 		cmocka_unit_test(a_sleeper_fails_as_fast_as_a_server),
 		cmocka_unit_test(only_an_undeclared_host_of_a_ticket_is_soon_forgotten),
 		cmocka_unit_test(only_a_change_signs_a_record),
+		cmocka_unit_test(a_drain_and_its_end_reach_all_members),
+		cmocka_unit_test(a_drain_outlasts_a_shutdown_and_a_peers_restart),
+		cmocka_unit_test(the_first_record_has_an_earlier_drain),
 	};
 
 	return story_run(tests);
