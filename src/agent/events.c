@@ -241,6 +241,12 @@ void kith_agent_events_readiness(struct kith_agent_events *q, const char *cause)
 	q->is_informed = cause == NULL;
 }
 
+void kith_agent_events_picks(struct kith_agent_events *q, const char *news)
+{
+	if (news != NULL)
+		push(q, KITH_AGENT_OTHER, news, &none);
+}
+
 void kith_agent_events_messages(struct kith_agent_events *q, const struct kith_node *node)
 {
 	const uint64_t messages = kith_node_messages(node);

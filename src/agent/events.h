@@ -33,6 +33,8 @@ void kith_agent_events_restore(struct kith_agent_events *q, const struct kith_no
 void kith_agent_events_paths(struct kith_agent_events *q, const struct kith_node *node);
 /* Reports that the view has become informed, or has ceased to be. See kith_node_readiness(). */
 void kith_agent_events_readiness(struct kith_agent_events *q, const char *cause);
+/* Reports the news of kith_pick_cache_follow(), unless that is NULL. */
+void kith_agent_events_picks(struct kith_agent_events *q, const char *news);
 /* Queues one event for all user events, queries and results since the last such event. */
 void kith_agent_events_messages(struct kith_agent_events *q, const struct kith_node *node);
 /* Queues the first line of a message. */

@@ -23,6 +23,8 @@ struct entry {
 struct kith_pick_cache {
 	pthread_mutex_t mutex; /* a pick takes a const agent, so programs may run several at once */
 	struct entry *first;   /* owned; the most recently used */
+	kith_us period_us;
+	bool is_keeping;		 /* as the node was last set */
 	struct kith_directory directory; /* empty until the first pick */
 	bool was_picked[NAME_SLOTS];	 /* by a hash of the name; a collision costs only memory */
 };
@@ -42,10 +44,17 @@ struct kith_pick_cache *kith_pick_cache_new(void)
 {
 	struct kith_pick_cache *cache = calloc(1, sizeof *cache);
 
-	if (cache != NULL && pthread_mutex_init(&cache->mutex, NULL) == 0)
-		return cache;
-	free(cache);
-	return NULL;
+	if (cache == NULL || pthread_mutex_init(&cache->mutex, NULL) != 0) {
+		free(cache);
+		return NULL;
+	}
+	cache->period_us = KITH_SECOND;
+	return cache;
+}
+
+void kith_pick_cache_set_period(struct kith_pick_cache *cache, kith_us period_us)
+{
+	cache->period_us = period_us;
 }
 
 static void drop(struct entry **at)
@@ -146,23 +155,60 @@ static int pick(struct kith_pick_cache *cache, const char *service, struct kith_
 	return count;
 }
 
+/* The first pick may come while this member is already cut off. */
+static int open_directory(struct kith_pick_cache *cache, const struct kith_node *node)
+{
+	struct kith_directory *d = &cache->directory;
+	int error;
+
+	kith_directory_init(d, node, &kith_alloc_libc, 0);
+	d->wants = was_picked;
+	d->wants_ctx = cache;
+	d->alone.period_us = cache->period_us;
+	error = kith_directory_update(d);
+	if (error == 0)
+		kith_alone_restore(d);
+	return error;
+}
+
+const char *kith_pick_cache_follow(struct kith_pick_cache *cache, struct kith_node *node,
+				   kith_us now)
+{
+	struct kith_directory *d = &cache->directory;
+	const char *news = NULL;
+
+	pthread_mutex_lock(&cache->mutex);
+	if (d->node != NULL && kith_directory_follow(d, now) == 0) {
+		const bool is_keeping = kith_alone_is_keeping(&d->alone);
+
+		if (is_keeping != cache->is_keeping) /* the program may have its own use for it */
+			kith_node_retain_failed(node, is_keeping);
+		cache->is_keeping = is_keeping;
+		if (d->alone.has_news)
+			news = is_keeping ? "stale" : "current";
+		d->alone.has_news = false;
+	}
+	pthread_mutex_unlock(&cache->mutex);
+	return news;
+}
+
 int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *node,
 			 const char *service, struct kith_bytes key, struct kith_service *picked,
 			 uint32_t most)
 {
 	const size_t slot = slot_of(kith_bytes_of(service));
-	int result;
+	int result = 0;
+	bool is_new;
 
 	pthread_mutex_lock(&cache->mutex);
-	if (cache->directory.node == NULL) {
-		kith_directory_init(&cache->directory, node, &kith_alloc_libc, 0);
-		cache->directory.wants = was_picked;
-		cache->directory.wants_ctx = cache;
-	}
-	if (!cache->was_picked[slot])
-		kith_directory_rescan(&cache->directory);
+	is_new = !cache->was_picked[slot];
 	cache->was_picked[slot] = true;
-	result = kith_directory_update(&cache->directory);
+	if (cache->directory.node == NULL)
+		result = open_directory(cache, node);
+	else if (is_new)
+		kith_directory_rescan(&cache->directory);
+	if (result == 0)
+		result = kith_directory_update(&cache->directory);
 	if (result == 0)
 		result = pick(cache, service, key, picked, most);
 	pthread_mutex_unlock(&cache->mutex);

@@ -143,8 +143,9 @@ int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report 
 	enum kith_file_result result;
 	uint32_t refused;
 
-	/* Only the whole snapshot shows whether the host was cut off. */
-	kith_node_retain_failed(d->host.node, d->directory.alone.keeps);
+	/* Only the whole snapshot shows whether the host was cut off. With auto, an ordinary start must
+	 * not list members that are due to be forgotten. */
+	kith_node_retain_failed(d->host.node, d->directory.alone.setting == KITH_ALONE_KEEP);
 	result = kith_stored_end_read(d, kith_runtime_restore(&d->runtime, &refused, &found), &found, r);
 	if (result == KITH_FILE_OK) {
 		log_restored(d, refused);

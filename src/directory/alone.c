@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "directory/alone.h"
+#include "base/addr.h"
 #include "base/time.h"
 #include "directory/directory_in.h"
 
@@ -8,22 +9,32 @@ void kith_alone_init(struct kith_alone *a)
 	const struct kith_alone_group empty = {
 		.contact_at = KITH_NEVER, .doubted_at = KITH_NEVER, .resumed_at = KITH_NEVER};
 
-	*a = (struct kith_alone){.period_us = KITH_SECOND, .on_port = empty, .others = empty};
+	*a = (struct kith_alone){.setting = KITH_ALONE_AUTO,
+				 .period_us = KITH_SECOND,
+				 .on_port = empty,
+				 .others = empty};
 	kith_list_init(&a->on_port.remembered);
 	kith_list_init(&a->others.remembered);
 }
 
-void kith_alone_configure(struct kith_alone *a, bool keeps)
+static bool keeps(const struct kith_alone *a)
 {
-	a->must_publish |= a->keeps != keeps;
-	a->keeps = keeps;
+	return a->setting == KITH_ALONE_AUTO ? a->has_lost_two : a->setting == KITH_ALONE_KEEP;
+}
+
+void kith_alone_configure(struct kith_alone *a, enum kith_when_alone setting)
+{
+	const bool kept = keeps(a);
+
+	a->setting = setting;
+	a->must_publish |= keeps(a) != kept;
 }
 
 /* --- one member --- */
 
 enum kith_memory kith_alone_memory(const struct kith_alone *a, const struct kith_listed_member *e)
 {
-	if (!a->keeps || !kith_list_has(&e->alone.link))
+	if (!keeps(a) || !kith_list_has(&e->alone.link))
 		return KITH_MEMORY_NONE;
 	return e->alone.was_silent ? KITH_MEMORY_SILENT : KITH_MEMORY_UP;
 }
@@ -55,6 +66,13 @@ static bool do_only_others_answer(const struct kith_alone *a, const struct kith_
 	       is_silence_long(a, g->contact_at, a->others.contact_at);
 }
 
+static void remember(struct kith_alone_group *g, struct kith_listed_member *e, kith_us doubted_at)
+{
+	e->alone.lost_after = g->contact_at;
+	g->doubted_at = kith_us_min(g->doubted_at, doubted_at);
+	kith_list_append(&g->remembered, &e->alone.link);
+}
+
 void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 		       const struct kith_listed_member *old)
 {
@@ -77,20 +95,21 @@ void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 	if (e->member.status != KITH_STATUS_FAILED && !g->is_cut && !do_only_others_answer(a, g))
 		return;
 	e->alone.was_silent = e->alone.sound_at != g->contact_at;
-	g->doubted_at = kith_us_min(g->doubted_at, a->others.contact_at);
-	kith_list_append(&g->remembered, &e->alone.link);
+	remember(g, e, a->others.contact_at);
 }
 
 /* The snapshot has both times in whole seconds. */
-void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e)
+void kith_alone_restore(struct kith_directory *d)
 {
-	struct kith_alone_group *g = group_of(a, &e->member);
+	for (uint32_t i = 0; i < d->member_count; i++) {
+		const struct kith_member *m = kith_directory_by_id(d, i);
+		struct kith_alone_group *g = group_of(&d->alone, m);
 
-	if (!is_worth_remembering(&e->member) || e->member.since <= g->contact_at - KITH_SECOND)
-		return;
-	kith_list_append(&g->remembered, &e->alone.link);
-	g->doubted_at = kith_us_min(g->doubted_at, e->member.since);
-	a->must_publish |= a->keeps;
+		if (!is_worth_remembering(m) || m->since <= g->contact_at - KITH_SECOND)
+			continue;
+		remember(g, kith_listed_member_find(d, &m->mid), m->since);
+		d->alone.must_publish |= keeps(&d->alone);
+	}
 }
 
 /* --- the host --- */
@@ -112,7 +131,7 @@ static bool has_offers(const struct kith_alone_group *g)
 
 bool kith_alone_is_keeping(const struct kith_alone *a)
 {
-	return a->keeps && ((a->on_port.is_cut && has_offers(&a->on_port)) ||
+	return keeps(a) && ((a->on_port.is_cut && has_offers(&a->on_port)) ||
 			    (a->others.is_cut && has_offers(&a->others)));
 }
 
@@ -146,11 +165,11 @@ static bool note_contact(const struct kith_alone *a, struct kith_alone_group *g,
 	return !g->is_cut || at - g->returned_at >= KITH_ALONE_RETURN_PERIODS * a->period_us;
 }
 
-static void begin_group(struct kith_directory *d, struct kith_alone_group *g, bool forgets,
+static void renew_group(struct kith_directory *d, struct kith_alone_group *g, bool forgets,
 			kith_alone_publish_f *publish)
 {
 	struct kith_alone *a = &d->alone;
-	const bool publishes = a->must_publish || (forgets && a->keeps);
+	const bool publishes = a->must_publish || (forgets && keeps(a));
 
 	if (!forgets && !publishes)
 		return;
@@ -187,8 +206,8 @@ void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
 	struct kith_alone *a = &d->alone;
 	const kith_us on_port_at = contact_on_port(d, v);
 
-	begin_group(d, &a->on_port, note_contact(a, &a->on_port, on_port_at), publish);
-	begin_group(d, &a->others, note_contact(a, &a->others, v->answered), publish);
+	renew_group(d, &a->on_port, note_contact(a, &a->on_port, on_port_at), publish);
+	renew_group(d, &a->others, note_contact(a, &a->others, v->answered), publish);
 	a->must_publish = false;
 }
 
@@ -204,8 +223,43 @@ static void end_group(struct kith_directory *d, struct kith_alone_group *g,
 	}
 }
 
-void kith_alone_end(struct kith_directory *d, const struct kith_view *v)
+/* An announced stop is no sign of a cut. */
+static bool shows_cut(const struct kith_alone_group *g, const struct kith_listed_member *e)
 {
-	end_group(d, &d->alone.on_port, v);
-	end_group(d, &d->alone.others, v);
+	return g->is_cut && e->alone.lost_after == g->contact_at && e->member.back_s == 0;
+}
+
+/* A kithd and the embedded members beside it share an address, and die together. */
+static bool shows_second_host(const struct kith_alone_group *g, const struct kith_addr **first)
+{
+	for (struct kith_link *at = g->remembered.next; at != &g->remembered; at = at->next) {
+		const struct kith_listed_member *e =
+			KITH_CONTAINER(at, struct kith_listed_member, alone.link);
+
+		if (!shows_cut(g, e))
+			continue;
+		if (*first == NULL)
+			*first = &e->member.addrs[0];
+		if (!kith_addr_same_host(*first, &e->member.addrs[0]))
+			return true;
+	}
+	return false;
+}
+
+void kith_alone_end(struct kith_directory *d, const struct kith_view *v,
+		    kith_alone_publish_f *publish)
+{
+	struct kith_alone *a = &d->alone;
+	const struct kith_addr *first = NULL;
+	const bool kept = keeps(a);
+
+	end_group(d, &a->on_port, v);
+	end_group(d, &a->others, v);
+	a->has_lost_two = (a->on_port.is_cut || a->others.is_cut) &&
+			  (a->has_lost_two || shows_second_host(&a->on_port, &first) ||
+			   shows_second_host(&a->others, &first));
+	a->must_publish = keeps(a) != kept;
+	renew_group(d, &a->on_port, false, publish);
+	renew_group(d, &a->others, false, publish);
+	a->must_publish = false;
 }

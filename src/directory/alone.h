@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * directory/alone.h: finds the members whose failure may be only this host's loss of contact.
- * With answers.when-alone = keep, grade.h fills an empty answer with their instances.
+ * As answers.when-alone allows, grade.h fills an empty answer with their instances.
  *
  *	up --fails--> remembered --another member answers a probe--> failed like any other
  *
  * Members fail one by one, long before the host can know that it is alone, so every failure starts
  * as remembered. They also return one by one, so after a cut the first answers end nothing.
+ *
+ * The loss of one host is more likely a crash than a cut. So the default, auto, keeps nothing until
+ * this host is cut off and has lost two others without contact in between.
  *
  * A firewall can close this host's port while an embedded member still answers on another. So the
  * members on this host's port form a group of their own, for which only their answers count.
@@ -33,12 +36,16 @@ enum {
 struct kith_directory;
 struct kith_listed_member;
 
+/* In the order of the words of answers.when-alone. */
+enum kith_when_alone { KITH_ALONE_EMPTY, KITH_ALONE_KEEP, KITH_ALONE_AUTO };
+
 /* The state of a failed member when contact ended. */
 enum kith_memory { KITH_MEMORY_NONE, KITH_MEMORY_UP, KITH_MEMORY_SILENT };
 
 struct kith_alone_member {
 	struct kith_link link; /* in kith_alone_group.remembered */
 	kith_us sound_at;      /* the host's last contact before the member fell silent */
+	kith_us lost_after;    /* the same before it was lost */
 	bool was_silent;
 };
 
@@ -52,7 +59,8 @@ struct kith_alone_group {
 };
 
 struct kith_alone {
-	bool keeps;	   /* answers.when-alone */
+	enum kith_when_alone setting;
+	bool has_lost_two; /* hosts together, in the present cut */
 	bool must_publish; /* the instances of the remembered members are out of date */
 	bool has_news;	   /* answers may have changed without an event; the reader clears it */
 	uint16_t port;	   /* of this host */
@@ -60,11 +68,15 @@ struct kith_alone {
 	struct kith_alone_group on_port, others; /* for the others, every answer counts */
 };
 
+/* The setting is auto at first. */
 void kith_alone_init(struct kith_alone *a);
 /* Takes effect with the directory's next update. */
-void kith_alone_configure(struct kith_alone *a, bool keeps);
+void kith_alone_configure(struct kith_alone *a, enum kith_when_alone setting);
 /* Returns whether the answers rest on old knowledge. The node must then retain failed members. */
 bool kith_alone_is_keeping(const struct kith_alone *a);
+/* Remembers the members that failed after the last contact, but before the directory's first update.
+ * Call it after that update; it takes effect with the next. */
+void kith_alone_restore(struct kith_directory *d);
 
 /* The rest is for the directory. */
 enum kith_memory kith_alone_memory(const struct kith_alone *a, const struct kith_listed_member *e);
@@ -75,11 +87,10 @@ typedef void kith_alone_publish_f(struct kith_directory *d, struct kith_listed_m
 /* These two enclose the changes of an update. */
 void kith_alone_begin(struct kith_directory *d, const struct kith_view *v,
 		      kith_alone_publish_f *publish);
-void kith_alone_end(struct kith_directory *d, const struct kith_view *v);
+void kith_alone_end(struct kith_directory *d, const struct kith_view *v,
+		    kith_alone_publish_f *publish);
 /* Call it for a changed member, before its instances follow. */
 void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 		       const struct kith_listed_member *old);
-/* Call it for each member of the snapshot. */
-void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e);
 
 #endif

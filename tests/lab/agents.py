@@ -85,12 +85,12 @@ def kith(*words, **more):
     return subprocess.run([KITH, *words], text=True, capture_output=True, timeout=BOUND_S, **more)
 
 
-def build(lab, source):
+def build(lab, source, *libraries):
     """Compiles a program of this tree against the shared libkith, and returns its path."""
     program, libs = Path(lab.directory.name, "member"), Path(BUILD, ".libs").resolve()
     sanitizer = [f"-fsanitize={name}" for name in os.environ.get("SANITIZER", "").split()]
     subprocess.run([*shlex.split(os.environ.get("CC") or "cc"), *sanitizer, f"-I{SOURCE}/include",
-                    SOURCE / source, "-o", program, f"-L{libs}", "-lkith",
+                    SOURCE / source, "-o", program, f"-L{libs}", "-lkith", *libraries,
                     f"-Wl,-rpath,{libs}"], check=True)
     return program
 

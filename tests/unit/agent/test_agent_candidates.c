@@ -5,6 +5,7 @@
 #include "agent/pick.h"
 #include "base/bytes.h"
 #include "base/rendezvous.h"
+#include "core/detector/rounds.h"
 #include <stdio.h>
 
 enum { PEOPLE = 40, ACTIVE = 6 }; /* the node of a smaller cluster stores no deltas */
@@ -83,6 +84,8 @@ static void change_something(void)
 	}
 	if (below(100) == 0)
 		fix_jump(&w.fix, 40 * KITH_SECOND);
+	/* With contact, a pick does not depend on the order of the failures. */
+	w.fix.n->probes->answered = w.fix.n->probes->answered_on_port = w.fix.n->now;
 	fix_collect(&w.fix);
 	fix_forget(&w.fix);
 }

@@ -172,6 +172,52 @@ static void keys_keep_their_owners(void **state)
 	rpc_world_fini(&w);
 }
 
+static void lose(uint32_t i, kith_us at)
+{
+	w.node->members[i].status = w.node->services[i - 1].status = KITH_STATUS_FAILED;
+	w.node->members[i].since = w.node->members[0].heard = at;
+	w.node->view.changes++;
+}
+
+static int count_picks(void)
+{
+	struct kith_service picked[16];
+
+	return kith_agent_pick(&agent, "web", "k", 1, picked, 16);
+}
+
+/* Member 1 fails before the last contact, and the others after it. */
+static void picks_outlast_a_cut_however_rare_they_are(void **state)
+{
+	(void)state;
+	for (int has_picked = 0; has_picked <= 1; has_picked++) {
+		const char *news;
+
+		rpc_world_init_small(&w, NULL, NULL, 16);
+		agent.node = w.node;
+		agent.picks = kith_pick_cache_new();
+		for (char name[] = "a"; name[0] <= 'c'; name[0]++)
+			fake_node_offer(w.node, fake_node_add(w.node, name, KITH_STATUS_ALIVE, 0),
+					"web", 80);
+		w.node->view.answered = w.t.now;
+		if (has_picked)
+			assert_int_equal(count_picks(), 3);
+		lose(1, w.t.now + KITH_SECOND);
+		assert_null(kith_pick_cache_follow(agent.picks, w.node, w.t.now));
+		w.node->view.answered = w.t.now + 5 * KITH_SECOND;
+		assert_null(kith_pick_cache_follow(agent.picks, w.node, w.t.now));
+		lose(2, w.t.now + 20 * KITH_SECOND);
+		lose(3, w.t.now + 20 * KITH_SECOND);
+		assert_int_equal(count_picks(), 2);
+		news = kith_pick_cache_follow(agent.picks, w.node, w.t.now);
+		assert_non_null(news);
+		assert_string_equal(news, "stale");
+		assert_true(w.node->retains_failed);
+		kith_pick_cache_free(&agent.picks);
+		rpc_world_fini(&w);
+	}
+}
+
 static void bad_arguments_are_refused(void **state)
 {
 	struct kith_service s[17];
@@ -190,6 +236,7 @@ int main(void)
 		cmocka_unit_test(both_pick_the_same_records_in_the_same_order),
 		cmocka_unit_test(workers_without_a_path_keep_their_keys),
 		cmocka_unit_test(keys_keep_their_owners),
+		cmocka_unit_test(picks_outlast_a_cut_however_rare_they_are),
 		cmocka_unit_test(bad_arguments_are_refused),
 	};
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* answers.when-alone = keep, through every interface. The local instance, number 0, is drained. */
+/* answers.when-alone, through every interface. The local instance, number 0, is drained. */
 #include "unit/directory/grade_fixture.h"
 
 enum { REMOTE = ALL & ~1 };
@@ -26,12 +26,18 @@ static void have_contact(int length_s)
 	}
 }
 
-static int set_up_keeping(void **state)
+static int set_up_default(void **state)
 {
 	set_up(state);
 	web[0].maintenance = true;
-	kith_alone_configure(&w.rpc.directory.alone, true);
 	have_contact(1);
+	return 0;
+}
+
+static int set_up_keeping(void **state)
+{
+	set_up_default(state);
+	kith_alone_configure(&w.rpc.directory.alone, KITH_ALONE_KEEP);
 	return 0;
 }
 
@@ -192,14 +198,15 @@ static void the_setting_works_during_an_outage_and_wakes_watchers(void **state)
 	char request[96];
 
 	(void)state;
-	kith_alone_configure(&w.rpc.directory.alone, false);
+	kith_alone_configure(&w.rpc.directory.alone, KITH_ALONE_EMPTY);
 	set_status(REMOTE, KITH_STATUS_FAILED);
 	expect(0, false);
 	for (int keeps = 1; keeps >= 0; keeps--) {
 		(void)snprintf(request, sizeof(request),
 			       "GET /kith/v1/changes?kinds=service&from=%llu",
 			       (unsigned long long)w.rpc.directory.index);
-		kith_alone_configure(&w.rpc.directory.alone, keeps);
+		kith_alone_configure(&w.rpc.directory.alone,
+				     keeps ? KITH_ALONE_KEEP : KITH_ALONE_EMPTY);
 		settle();
 		expect(keeps ? REMOTE : 0, keeps);
 		assert_int_equal(is_reported(), keeps);
@@ -274,6 +281,118 @@ static void the_last_vote_decides_about_an_external_service(void **state)
 	assert_int_equal(by_dns("web.service.kith"), 0);
 }
 
+/* --- auto --- */
+
+static void lose_contact(void)
+{
+	http_run(&w, KITH_ALONE_CUT_PERIODS * KITH_SECOND);
+	w.rpc.node->members[0].heard = w.rpc.t.now; /* the node's clock */
+	settle();
+}
+
+/* Leaves this host with the members 1 and 2. */
+static void shrink(void)
+{
+	set_status(REMOTE & ~0x06, KITH_STATUS_LEFT);
+	have_contact(1);
+}
+
+static void the_second_loss_keeps_both_until_the_cut_ends(void **state)
+{
+	(void)state;
+	shrink();
+	lose_contact();
+	set_status(1 << 1, KITH_STATUS_FAILED);
+	assert_false(is_reported());
+	w.rpc.node->members[2].status = web[2].status = KITH_STATUS_FAILED;
+	w.rpc.node->view.changes++;
+	w.rpc.node->view.service_changes++;
+	assert_int_equal(kith_directory_update(&w.rpc.directory), 0);
+	assert_true(kith_offer_is_stale(kith_directory_offer(&w.rpc.directory, 1))); /* at once */
+	settle();
+	expect(0x06, true);
+	assert_true(is_reported());
+	have_contact(1);
+	web[1].maintenance = true;
+	set_status(1 << 1, KITH_STATUS_ALIVE);
+	expect(1 << 2, true);
+	have_contact(KITH_ALONE_RETURN_PERIODS + 2);
+	expect(0, false);
+	set_status(1 << 1, KITH_STATUS_FAILED); /* the next cut starts anew */
+	web[1].maintenance = false;
+	lose_contact();
+	expect(0, false);
+}
+
+static void losses_in_turn_keep_nothing(void **state)
+{
+	(void)state;
+	shrink();
+	lose_contact();
+	set_status(1 << 1, KITH_STATUS_FAILED);
+	have_contact(1); /* too short to end the cut */
+	lose_contact();
+	set_status(1 << 2, KITH_STATUS_FAILED);
+	expect(0, false);
+}
+
+static void a_host_with_contact_keeps_nothing(void **state)
+{
+	(void)state;
+	set_status(ZONE_B, KITH_STATUS_FAILED);
+	assert_int_equal(by_dns("web.service.b.kith"), 0);
+}
+
+static void an_announced_stop_is_no_loss(void **state)
+{
+	(void)state;
+	shrink();
+	w.rpc.node->members[1].back_s = 30;
+	set_status(0x06, KITH_STATUS_FAILED);
+	lose_contact();
+	expect(0, false);
+}
+
+static void two_members_of_one_host_are_one_loss(void **state)
+{
+	struct kith_member *members = w.rpc.node->members;
+
+	(void)state;
+	members[2].addrs[0] = members[1].addrs[0];
+	members[2].addrs[0].port = 5490;
+	shrink();
+	set_status(0x06, KITH_STATUS_FAILED);
+	lose_contact();
+	expect(0, false);
+}
+
+static void losses_on_two_ports_add_up(void **state)
+{
+	(void)state;
+	w.rpc.node->members[2].addrs[0].port = 5490;
+	shrink();
+	set_status(0x06, KITH_STATUS_FAILED);
+	lose_contact();
+	expect(0x06, true);
+	kith_alone_configure(&w.rpc.directory.alone, KITH_ALONE_EMPTY);
+	expect(0, false);
+}
+
+static void a_crash_on_a_port_that_answers_does_not_add_up(void **state)
+{
+	(void)state;
+	w.rpc.node->members[2].addrs[0].port = w.rpc.node->members[3].addrs[0].port = 5490;
+	web[3].maintenance = true;
+	set_status(ZONE_B, KITH_STATUS_LEFT);
+	w.rpc.node->port_closed_at = w.rpc.node->view.answered;
+	set_status(1 << 1, KITH_STATUS_FAILED);
+	have_contact(2 * KITH_ALONE_CUT_PERIODS);
+	w.rpc.node->members[0].heard = w.rpc.t.now;
+	set_status(1 << 2, KITH_STATUS_FAILED);
+	expect(0, false);
+}
+
+#define AUTO(name) cmocka_unit_test_setup_teardown(name, set_up_default, tear_down)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_keeping, tear_down)
 
 int main(void)
@@ -292,6 +411,14 @@ int main(void)
 		TEST(breakers_move_a_list_between_stale_entries),
 		TEST(the_other_rules_of_an_answer_still_apply),
 		TEST(the_last_vote_decides_about_an_external_service),
+		AUTO(a_working_entry_of_a_list_goes_first),
+		AUTO(the_second_loss_keeps_both_until_the_cut_ends),
+		AUTO(losses_in_turn_keep_nothing),
+		AUTO(a_host_with_contact_keeps_nothing),
+		AUTO(an_announced_stop_is_no_loss),
+		AUTO(two_members_of_one_host_are_one_loss),
+		AUTO(losses_on_two_ports_add_up),
+		AUTO(a_crash_on_a_port_that_answers_does_not_add_up),
 	};
 
 	return cmocka_run_group_tests_name("query/alone", tests, NULL, NULL);

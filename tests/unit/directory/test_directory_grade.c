@@ -138,6 +138,8 @@ static void all_interfaces_agree_and_keep_the_floor(void **state)
 
 	(void)state;
 	kith_rng_init(&rng, seed);
+	kith_alone_configure(&w.rpc.directory.alone,
+			     KITH_ALONE_EMPTY); /* the model has no memory */
 	for (uint32_t step = 0; step < 600; step++) {
 		const uint32_t sickness = 1 + step / 60;
 		struct kith_member *m = &w.rpc.node->members[kith_rng_below(&rng, HOSTS)];

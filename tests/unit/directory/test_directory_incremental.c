@@ -173,6 +173,7 @@ static void run_seed(uint64_t seed)
 	for (uint32_t i = 0; i < PEOPLE; i++)
 		assert_non_null(person_joins(&f, &people[i], i + 1));
 	kith_directory_init(&d, f.n, &alloc, 1);
+	kith_alone_configure(&d.alone, KITH_ALONE_EMPTY); /* a fresh one has seen no losses */
 	for (uint32_t step = 0; step < STEPS; step++) {
 		const uint64_t index = d.index;
 

@@ -150,7 +150,7 @@ static void change_settings(void)
 {
 	if (below(2)) {
 		kith_routing_set_classic(&w.directory, below(3) == 0);
-		kith_alone_configure(&w.directory.alone, below(2));
+		kith_alone_configure(&w.directory.alone, (enum kith_when_alone)below(3));
 		return;
 	}
 	config.prefer = (enum kith_dns_prefer)below(KITH_DNS_PREFER_HOST + 1);

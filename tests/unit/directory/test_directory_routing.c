@@ -221,6 +221,7 @@ static const char *vote(const char *votes)
 static void live_checkers_vote(void **state)
 {
 	(void)state;
+	kith_alone_configure(&d.alone, KITH_ALONE_EMPTY); /* this node never has contact */
 	assert_string_equal(vote("pppppp"), "a");
 	assert_string_equal(vote("ccpppp"), "c");
 	assert_string_equal(vote("cccppp"), "d");

@@ -277,7 +277,8 @@ static void compare_under_changes(bool is_partial)
 	for (int step = 0; step < 3000; step++) {
 		kith_routing_set_classic(&w.directory, step > 2700);
 		w.directory.sieves.span_min = step % 4 == 0 ? UINT32_MAX : 1;
-		kith_alone_configure(&w.directory.alone, step % 500 > 250);
+		kith_alone_configure(&w.directory.alone,
+				     step % 500 > 250 ? KITH_ALONE_KEEP : KITH_ALONE_EMPTY);
 		if (step % 50 == 0)
 			w.node->view.answered = w.t.now;
 		change(&rng, step > 1500);
