@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""node.absence in a full mesh: its sources, and what the other members make of it."""
+"""node.absence and a drain in a full mesh: their sources, and what the other members make of them."""
 
 import json
 import os
@@ -130,6 +130,48 @@ def shutdowns():
     check("the page says asleep without its script", get(first, "/").count("<td>asleep") == 2)
 
 
+def maintenance():
+    """Neither host has a service."""
+    first = first_host()
+    planned, lost = (add(first, name, first.kith("admit", name).stdout) for name in ("planned", "lost"))
+
+    def shown(word):
+        rows = first.kith("members", "state=" + word, code=None).stdout.splitlines()[1:]
+        return [row.split()[1] for row in rows if row.startswith(word)]
+
+    for verb, names in ("drain", ["planned"]), ("undrain", []), ("drain", ["planned"]):
+        planned.kith(verb)
+        until(lambda: shown("drained") == names)
+    check("kith members shows a drain, and its end", True)
+    planned.stop(signal.SIGTERM)
+    planned.start(first, options=FAST)
+    until(lambda: first.member("planned")["epoch"] == planned.member("planned")["epoch"])
+    check("a drain outlasts a restart", shown("drained") == ["planned"])
+    check("kith why shows it", "\n  drained " in first.kith("why", "planned").stdout)
+    check("so does the page, without its script", "<td>drained<td>planned" in get(first, "/"))
+    check("and HTTP", json.loads(get(first, "/kith/v1/members/planned"))["member"]["drained"])
+    check("the plain list keeps the state alive", "drained" not in first.kith("-p", "members").stdout)
+
+    for host in planned, lost:
+        host.process.send_signal(signal.SIGPWR)
+        until(lambda: "daemon.shutdown" in host.log.read_text())
+        host.stop(signal.SIGTERM)
+    until(lambda: shown("offline") == ["lost", "planned"])
+    check("a shutdown alone is no drain", "drained" not in first.member("lost"))
+    check("no hint says to revoke a host that may be rebooting",
+          "kith revoke" not in first.kith("status").stdout + first.log.read_text())
+    first.stop(signal.SIGTERM)
+    first.clock.set(16 / 24 / 60)
+    first.start(options=(*FAST, "-o", "http.listen=" + first.http))
+    check("after 15 minutes, only the undrained host is overdue",
+          (shown("overdue"), shown("offline")) == (["lost"], ["planned"]), first.kith("members").stdout)
+    check("the fleet is degraded", "degraded: lost " in first.kith("status", "--all", code=1).stdout)
+    check("the metrics agree", 'kith_members_absent{reason="overdue"} 1\n' in get(first, "/metrics"))
+    hints = [first.ask("why", name)["hint"] for name in ("lost", "planned")]
+    check("only that host gets the hint kith revoke",
+          ["kith revoke" in hint for hint in hints] == [True, False], hints)
+
+
 def embedded():
     first = first_host()
     app = Host("app", first.clock)
@@ -142,4 +184,4 @@ def embedded():
         declares(first, app, "failure", "also while it runs")
 
 
-run(sources, tickets, shutdowns, embedded)
+run(sources, tickets, shutdowns, maintenance, embedded)

@@ -74,6 +74,10 @@ def lose_instances(browser, directory):
     kith("web-1", "undrain", "web")
     browser.shows("the host's state returns with the instances",
                   "by('verdict').innerText.includes('is healthy') && by('lost').innerText === ''")
+    kith("web-2", "drain")
+    browser.shows("a drained host is shown", r"/drained\s+web-2/.test(by('members').innerText)")
+    kith("web-2", "undrain")
+    browser.shows("until its drain ends", "!by('members').innerText.includes('drained')")
 
 
 def scale_down(browser, directory):

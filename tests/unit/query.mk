@@ -20,6 +20,7 @@ unit_tests += \
 	%D%/query/request/test_query_access \
 	%D%/query/request/test_query_conn \
 	%D%/query/request/test_query_threats \
+	%D%/query/state/test_query_absence \
 	%D%/query/state/test_query_filter \
 	%D%/query/calls/test_query_join \
 	%D%/query/state/test_query_metrics \
@@ -54,6 +55,7 @@ tests_unit_query_request_test_query_conn_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_definition_LDADD = $(query_ldadd)
 # This one reads a real node.
 tests_unit_query_codec_test_query_expr_LDADD = $(query_ldadd)
+tests_unit_query_state_test_query_absence_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_filter_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_join_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_hcl_LDADD = $(query_ldadd)

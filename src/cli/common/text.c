@@ -80,7 +80,7 @@ const char *kith_color(const struct kith_cli *c, enum kith_color color)
 
 enum kith_color kith_status_color(const char *status)
 {
-	static const char *const harmless[] = {"left", "asleep", "offline", "replaced", "departed"};
+	static const char *const harmless[] = {"left", "drained", "asleep", "offline", "replaced", "departed"};
 
 	if (strcmp(status, "alive") == 0 || strcmp(status, "ok") == 0)
 		return KITH_COLOR_GOOD;

@@ -164,6 +164,8 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	if (!is_revoked && !kith_reply_bool(member, "self", false))
 		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : unseen,
 			strcmp(age, "-") != 0 ? " ago" : "");
+	if (kith_reply_bool(member, "drained", false))
+		fprintf(c->out, "%s  drained       by an operator; answers omit its services\n", indent);
 	print_rights(c, r, member, indent);
 	fprintf(c->out, "%s  verdict       %s\n", indent,
 		kith_clean(kith_reply_text(r, r->root, "message", "?"), clean, sizeof(clean)));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/absence.h"
 
+#include "base/time.h"
 #include "directory/grade.h"
 #include "directory/signers.h"
 #include "query/state/diagnosis.h"
@@ -8,8 +9,10 @@
 
 #include <string.h>
 
-/* Peers see a host's drain only in its services, so a host without services is never drained. */
-static bool is_drained(const struct kith_directory *d, const struct kith_mid *mid)
+enum { DRAIN_PROTOCOL = 5 }; /* from which a member record states the drain of its host */
+static const kith_us reboot_us = 900 * KITH_SECOND; /* after which a shutdown is overdue */
+
+static bool are_services_drained(const struct kith_directory *d, const struct kith_mid *mid)
 {
 	const struct kith_member *listed = kith_directory_find_member(d, mid);
 	const struct kith_offer *o;
@@ -19,6 +22,17 @@ static bool is_drained(const struct kith_directory *d, const struct kith_mid *mi
 		if (!o->service.maintenance)
 			return false;
 	return count > 0;
+}
+
+/* A shutdown drains all services, so they show an operator's intent only after a plain stop. That
+ * is how an embedded member drains itself. A record that cannot state a drain may hide one. */
+static bool is_excused(const struct kith_app *s, const struct kith_member *m)
+{
+	if (m->drained)
+		return true;
+	if (!m->shutdown)
+		return are_services_drained(s->host.directory, &m->mid);
+	return m->proto_max < DRAIN_PROTOCOL || kith_us_elapsed(m->since, s->t.now) < reboot_us;
 }
 
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m)
@@ -50,8 +64,7 @@ enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_me
 		return KITH_ABSENCE_ASLEEP;
 	if (!kith_absence_is_announced(s, m))
 		return KITH_ABSENCE_FAILED;
-	return m->shutdown || is_drained(s->host.directory, &m->mid) ? KITH_ABSENCE_OFFLINE
-								     : KITH_ABSENCE_OVERDUE;
+	return is_excused(s, m) ? KITH_ABSENCE_OFFLINE : KITH_ABSENCE_OVERDUE;
 }
 
 bool kith_absence_is_old_news(const struct kith_app *s, const struct kith_event *e)
@@ -98,8 +111,10 @@ const char *kith_shown_state(const struct kith_app *s, const struct kith_member 
 		return "quarantined";
 	if (absence != KITH_ABSENCE_NONE)
 		return absence == KITH_ABSENCE_ASLEEP ? "asleep" : kith_absence_word(absence);
-	return reach != NULL && strcmp(reach, "none") == 0 ? "unknown"
-							   : kith_status_name(m->status);
+	if (reach != NULL && strcmp(reach, "none") == 0)
+		return "unknown";
+	return m->drained && m->status == KITH_STATUS_ALIVE ? "drained"
+							    : kith_status_name(m->status);
 }
 
 const char *kith_shown_failure(const struct kith_app *s, const struct kith_member *m)

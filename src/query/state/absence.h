@@ -10,10 +10,10 @@
 #include "query/state/state.h"
 
 enum kith_absence {
-	KITH_ABSENCE_NONE,     /* the member has not failed */
-	KITH_ABSENCE_FAILED,   /* a fault: it announced nothing */
-	KITH_ABSENCE_OVERDUE,  /* a fault: it announced a restart, and was not drained */
-	KITH_ABSENCE_OFFLINE,  /* a lasting host shut down, or a drained host stopped kithd */
+	KITH_ABSENCE_NONE,    /* the member has not failed */
+	KITH_ABSENCE_FAILED,  /* a fault: it announced nothing */
+	KITH_ABSENCE_OVERDUE, /* a fault: it stopped without a drain, and is not back in time */
+	KITH_ABSENCE_OFFLINE, /* a drained host stopped, or a lasting host may still be rebooting */
 	KITH_ABSENCE_REPLACED, /* a newer member holds its name */
 	KITH_ABSENCE_DEPARTED, /* a transient host shut down */
 	KITH_ABSENCE_ASLEEP,   /* it declared that it may sleep; programs see it as offline */
@@ -41,7 +41,7 @@ const char *kith_shown_state(const struct kith_app *s, const struct kith_member 
 /* Returns that word if the member has failed, but is not shown as failed; otherwise NULL. */
 const char *kith_shown_failure(const struct kith_app *s, const struct kith_member *m);
 /* The words that only kith_shown_state() returns. */
-#define KITH_SHOWN_STATES "overdue offline asleep replaced departed unknown"
+#define KITH_SHOWN_STATES "drained overdue offline asleep replaced departed unknown"
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);
 /* Returns whether the event only shows this host catching up on a member that was already dead. The

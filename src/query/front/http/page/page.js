@@ -358,7 +358,8 @@ async function drawCard({self: me, sync}, choice) {
 		return null;
 	}
 	drawFacts(m.name, state(m), joined([message, hint], "\n"), {
-		State: state(m) + (m.reach === "none" || m.quarantined_ms ? "" : " for " + span(m.state_age_ms)),
+		State: (state(m) === "drained" ? m.state : state(m))
+			+ (m.reach === "none" || m.quarantined_ms ? "" : " for " + span(m.state_age_ms)) + (m.drained ? ", drained" : ""),
 		Zone: m.zone, Address: m.addrs.join(" "), "Round trip": path(m), "Last seen": seen(m),
 		Certificate: "until " + m.certificate_not_after.slice(0, 10)}, why);
 	return m;
