@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""A host's drain beside members of the previous release, whose daemon is $OLD_KITHD."""
+
+import os
+import signal
+from pathlib import Path
+
+from shifted import BUILD, Clock, Host, check, found, run, until
+
+OLD = Path(os.environ["OLD_KITHD"]).resolve()
+NEW = BUILD / "kithd"
+FAST = ("-o", "timing.profile=local", "-o", "timing.restart-grace=1s")
+os.umask(0o077)
+
+
+def mixed():
+    clock = Clock("all")
+    first = found(clock, "first")
+    first.start(options=FAST)
+
+    def admit(name, kithd):
+        host = Host(name, clock, kithd)
+        host.install(first.kith("admit", name).stdout)
+        return host
+
+    late, relay = admit("late", NEW), admit("relay", OLD)
+    away = [admit("new-off", NEW), admit("old-off", OLD), admit("old-stopped", OLD)]
+    for host in relay, *away:
+        host.start(first, options=FAST)
+    until(lambda: all(one.sees(other) for one in (first, relay) for other in away))
+    away[2].kith("register", "db:5432")
+    for host in away:
+        host.kith("drain")
+    until(lambda: first.member("new-off").get("drained"))
+    until(lambda: len({host.ask("status")["sync"]["root"] for host in (first, relay, *away)}) == 1)
+    check("both releases agree on their view with the drained record", True)
+    first.kith("wait", "service db==0")
+    for host in away[:2]:
+        host.process.send_signal(signal.SIGPWR)
+        until(lambda: "daemon.shutdown" in host.log.read_text())
+    for host in away:
+        host.stop(signal.SIGTERM)
+    until(lambda: all(one.sees(other, "failed") for one in (first, relay) for other in away))
+
+    for host in first, relay:
+        host.stop(signal.SIGTERM)
+    relay.start(options=FAST)
+    late.start(relay, options=FAST)
+    until(lambda: all(late.sees(host, "failed") for host in away))
+    check("the older release stores a drain, and passes it on", late.member("new-off").get("drained"))
+    late.stop(signal.SIGTERM)
+    clock.set(1 / 24)
+    late.start(relay, options=FAST)
+    absences = [(viewer.name, host.name, viewer.member(host.name)["absence"])
+                for viewer in (late, relay) for host in away]
+    check("an hour later, no drained host is a fault in either release",
+          {absence for _, _, absence in absences} == {"offline"}, absences)
+
+
+run(mixed)
