@@ -21,7 +21,7 @@ struct kith_node {
 	unsigned unanswered; /* of every member; any but 0 makes the mesh partial */
 	enum kith_reach reach; /* of every member */
 	uint32_t relayed;      /* the exceptions, as one bit for each of the first members */
-	bool lacks_hub;
+	bool lacks_hub, are_peers_hubs;
 	enum kith_expedited expedited; /* of every name */
 	struct kith_why whys[FAKE_WHYS]; /* of the member `why_of` */
 	uint32_t why_count, why_of;
