@@ -326,5 +326,6 @@ if __name__ == "__main__":
         scene([unadvertised_hub], hosts=3, families="4", cluster=False, conf=CONF),
         scene([hub_whose_name_has_a_private_address], hosts=2, families="4", cluster=False, conf=CONF),
         scene([lone_host], hosts=2, families="4", cluster=False,
-              conf="[service.web]\nport = 80\n[service.db]\nport = 5432\nweight = 0\n"),
+              conf="[service.web]\nport = 80\n[service.db]\nid = db-1\nport = 5432\nweight = 0\n"
+                   "[service.db]\nid = db-2\nport = 5433\n"),
         scene([cure_in_a_full_mesh], hosts=3, families="4", conf="[service.web]\nport = 80\n"))
