@@ -35,6 +35,14 @@ static bool is_excused(const struct kith_app *s, const struct kith_member *m)
 	return m->proto_max < DRAIN_PROTOCOL || kith_us_elapsed(m->since, s->t.now) < reboot_us;
 }
 
+/* A present member that only a hub reaches may never have sent a packet to this host. */
+bool kith_member_is_restored(const struct kith_app *s, const struct kith_member *m)
+{
+	return m->heard == KITH_NEVER && kith_directory_is_restored(s->host.directory, &m->mid) &&
+	       (kith_reach_word(s->host.node, m) == NULL ||
+		kith_node_reach(s->host.node, &m->mid) != KITH_REACH_RELAYED);
+}
+
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m)
 {
 	return m->status == KITH_STATUS_FAILED && m->back_s > 0 &&

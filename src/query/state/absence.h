@@ -42,6 +42,8 @@ const char *kith_shown_state(const struct kith_app *s, const struct kith_member 
 const char *kith_shown_failure(const struct kith_app *s, const struct kith_member *m);
 /* The words that only kith_shown_state() returns. */
 #define KITH_SHOWN_STATES "drained overdue offline asleep replaced departed unknown"
+/* Returns whether this host knows m only from before its own restart. */
+bool kith_member_is_restored(const struct kith_app *s, const struct kith_member *m);
 /* Returns whether m is failed only because it announced a stop, and has not come back. */
 bool kith_absence_is_announced(const struct kith_app *s, const struct kith_member *m);
 /* Returns whether the event only shows this host catching up on a member that was already dead. The

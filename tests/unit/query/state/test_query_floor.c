@@ -64,9 +64,24 @@ static void running_members_below_the_floor_are_named(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'db-1 (1.3.0) and 1 more run a release before");
 }
 
+static void a_member_of_the_snapshot_counts_once_it_has_answered(void **state)
+{
+	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
+
+	(void)state;
+	m->proto_max = 3;
+	m->heard = KITH_NEVER;
+	assert_int_equal(kith_directory_restore(&w.directory), 0);
+	rpc_holds(ask("kith.status", "{}"), "'problems':[]}");
+	m->heard = w.t.now;
+	rpc_holds(ask("kith.status", "{}"), "'code':'member_too_old'");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			a_member_of_the_snapshot_counts_once_it_has_answered, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(running_members_below_the_floor_are_named, set_up,
 						tear_down),
 	};
