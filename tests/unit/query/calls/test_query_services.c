@@ -402,7 +402,8 @@ static void services_are_filtered(void **state)
 	rpc_holds(ask("kith.services", "{'filter':['web','web-admin','node=db-?'],'all':true}"), "'total':3,");
 	/* who asks about what makes one unusable means those, too */
 	rpc_holds(ask("kith.services", "{'filter':['state=failed']}"), "'node':'db-2'");
-	rpc_holds(ask("kith.services", "{'filter':['health=passing']}"), "'total':3,");
+	rpc_holds(ask("kith.services", "{'filter':['health=passing']}"), "'total':2,");
+	rpc_holds(ask("kith.services", "{'filter':['health=passing'],'all':true}"), "'total':3,");
 	rpc_holds(refused("kith.services", "{'filter':['tag','==','v']}",
 			  "filter, character 1, 'tag': the field has several values: use FIELD=GLOB, or FIELD "
 			  "contains VALUE"), "'hint':'see kith-filter(7)','exit':2");
