@@ -350,10 +350,12 @@ bool kith_offering_lacks_tags(const struct kith_daemon *d)
 	return false;
 }
 
-void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
+static void merge_tags(struct kith_daemon *d, struct kith_bytes configured)
 {
 	const struct kith_bytes stored = kith_offers_tags(d->offering.offers);
-	const int error = kith_tags_merge(d->host.node, kith_clock_now(), configured, stored);
+	const kith_us now = kith_clock_now();
+	const int error = stored.len > 0 ? kith_tags_merge(d->host.node, now, configured, stored)
+					 : kith_node_tags(d->host.node, now, configured);
 
 	d->offering.has_dropped_tags = error == KITH_ETOOBIG || error == KITH_EFULL;
 	if (!d->offering.has_dropped_tags)
@@ -362,12 +364,22 @@ void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
 	(void)!kith_node_tags(d->host.node, kith_clock_now(), configured);
 }
 
+void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
+{
+	struct kith_bytes tags;
+
+	kith_offers_configure_tags(d->offering.offers, configured);
+	merge_tags(d, configured);
+	if (kith_offers_boot_tags(d->offering.offers, &tags))
+		(void)!kith_node_tags(d->host.node, kith_clock_now(), tags);
+}
+
 static void restore_tags(struct kith_daemon *d)
 {
 	struct kith_report r = {0};
 	struct kith_tags tags;
 
-	if (kith_offers_tags(d->offering.offers).len > 0 && kith_tags_pack(&tags, d->conf, &r) == 0)
+	if (kith_tags_pack(&tags, d->conf, &r) == 0)
 		kith_offering_tags(d, (struct kith_bytes){tags.bytes, tags.len});
 	kith_report_clear(&r);
 }
@@ -402,12 +414,16 @@ int kith_offering_start(struct kith_daemon *d, struct kith_report *r)
 
 void kith_offering_stop(struct kith_daemon *d)
 {
+	struct kith_bytes tags;
+
 	if (d->offering.timer.data == NULL)
 		return;
 	ev_timer_stop(d->host.loop, &d->offering.timer);
 	/* How the checks are is no change, but is believed after a restart that is short. Sessions
-	 * need the present clocks, in case the wall clock was set. Appended entries need to be counted. */
+	 * and the tags of this boot need the present clocks, in case the wall clock was set. Appended
+	 * entries need to be counted. */
 	if (d->offering.ticket > 1 || kith_offers_has_session(d->offering.offers) ||
+	    kith_offers_boot_tags(d->offering.offers, &tags) ||
 	    kith_checks_at(kith_offers_checks(d->offering.offers), 0) != NULL)
 		d->offering.saved = d->offering.asked = UINT64_MAX;
 	kith_checks_lease(kith_offers_checks(d->offering.offers), 0);

@@ -286,12 +286,12 @@ def connections_leave_descriptors_free(d):
         assert d.log().count("limit.reached") == 1
 
 
-def only_persistent_tags_survive_a_crash(d):
+def only_persistent_tags_survive_an_edit(d):
     d.tags(set={"transient": "1"})
     assert "unset --persist role" in d.kith("tag", "set", "--persist", "role=db", "old=1")
     assert d.json("/kith/v1/tags", {"unset": ["old"], "persist": True}, "POST")["kept"]
     d.kill_and_restart()
-    assert d.tags() == {"role": "db"}
+    assert d.tags() == {"role": "db", "transient": "1"}
     d.conf.write_text("[node]\ntag = role=web\ntag = rack=7\n")
     d.kith("reload")
     assert d.tags() == {"role": "db", "rack": "7"}
@@ -357,7 +357,7 @@ CASES = [
     json_files_are_read_or_explained,
     a_reload_applies_dns_reverse,
     wait_ends_with_for_when_kithd_is_stopped,
-    only_persistent_tags_survive_a_crash,
+    only_persistent_tags_survive_an_edit,
     idle_timers_ignore_wall_clock_steps,
     an_emptied_cache_returns_its_memory,
 ]

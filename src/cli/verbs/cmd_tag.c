@@ -11,7 +11,7 @@
 enum { LINE_MAX_LEN = 2048, TAG_MAX_LEN = 600 /* all tags together take 512 bytes */ };
 
 static const struct kith_flag kith_tag_flags[] = {
-	{"persist", 0, NULL, "store the change, so that it survives a restart"},
+	{"persist", 0, NULL, "keep the change after a reboot"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -145,7 +145,7 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 		kith_cli_say(c, "To undo: kith tag set%s%s%s", flag, end_of_flags(set),
 			     kith_clean(set, clean, sizeof(clean)));
 	if (*flag == '\0' && (*set != '\0' || *unset != '\0'))
-		kith_cli_say(c, "The change lasts until kithd restarts; --persist stores it.");
+		kith_cli_say(c, "The change lasts until a reboot or an edit of node.tag; --persist keeps it.");
 }
 
 static enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)
@@ -187,7 +187,7 @@ const struct kith_verb kith_verb_tag = {
 	.args = "set KEY=VALUE...|unset KEY...",
 	.synopsis = "change this host's tags",
 	.help = "Changes this host's tags; other members see them within a second. The change\n"
-		"lasts until kithd restarts or a reload changes node.tag; with --persist it\n"
+		"lasts until the host reboots or node.tag is edited; with --persist it\n"
 		"survives both. Prints the change and the command that undoes it.",
 	.example = "set role=db --persist",
 	.flags = kith_tag_flags,

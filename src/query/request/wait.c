@@ -53,24 +53,36 @@ static void step_disk(struct kith_request *r)
 {
 	if (!kith_wait_is_over(r))
 		return;
-	r->is_unstored = true;
-	r->s->is_unstored[r->wait.kind - disk_waits] = true;
+	r->is_unstored = r->wait.needs_disk;
+	r->s->is_unstored[r->wait.kind - disk_waits] |= r->wait.needs_disk;
 	r->wait.answer(r);
 }
 
-void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
-			void (*answer)(struct kith_request *r))
+static void await_disk(struct kith_request *r, enum kith_rpc_keep what,
+		       void (*answer)(struct kith_request *r), bool needs_disk)
 {
 	const struct kith_rpc_host *host = &r->s->host;
 
 	r->wait.ticket = host->keep != NULL ? host->keep(host->ctx, what) : 0;
-	r->wait.needs_disk = true;
+	r->wait.needs_disk = needs_disk;
 	r->wait.is_on_disk = r->wait.ticket == 0;
 	r->wait.answer = answer;
 	if (r->wait.is_on_disk)
 		answer(r);
 	else
-		kith_wait(r, &disk_waits[what], KITH_RPC_KEPT_WAIT);
+		kith_wait(r, &disk_waits[what], needs_disk ? KITH_RPC_KEPT_WAIT : KITH_SECOND);
+}
+
+void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
+			void (*answer)(struct kith_request *r))
+{
+	await_disk(r, what, answer, true);
+}
+
+void kith_wait_for_disk_briefly(struct kith_request *r, enum kith_rpc_keep what,
+				void (*answer)(struct kith_request *r))
+{
+	await_disk(r, what, answer, false);
 }
 
 void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_keep what,
@@ -85,7 +97,7 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 			continue;
 		r->t = t;
 		r->wait.is_on_disk = is_on_disk;
-		r->is_unstored = !is_on_disk;
+		r->is_unstored = r->wait.needs_disk && !is_on_disk;
 		r->wait.answer(r);
 	}
 }

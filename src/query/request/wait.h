@@ -31,6 +31,10 @@ struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_
  * kith_reply_end() adds the result to a native reply, as "kept". */
 void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
 			void (*answer)(struct kith_request *r));
+/* The same for a change that must work on a full or stalled disk too. It waits for at most a second,
+ * and the reply does not report the result. */
+void kith_wait_for_disk_briefly(struct kith_request *r, enum kith_rpc_keep what,
+				void (*answer)(struct kith_request *r));
 /* For the daemon: everything of this kind up to this ticket of host.keep is on disk, or has failed. */
 void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_keep what,
 		    uint64_t ticket, bool is_on_disk);

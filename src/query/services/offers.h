@@ -202,6 +202,12 @@ uint64_t kith_offers_edits(const struct kith_offers *o);
  * or no bytes. */
 struct kith_bytes kith_offers_tags(const struct kith_offers *o);
 void kith_offers_set_tags(struct kith_offers *o, struct kith_bytes tags);
+/* All tags of the host after a change at run time, in the same form. They are stored too, but last only
+ * until a reboot or a change of the configured tags. The getter returns false if there are none. */
+bool kith_offers_boot_tags(const struct kith_offers *o, struct kith_bytes *tags);
+void kith_offers_set_boot_tags(struct kith_offers *o, struct kith_bytes tags);
+/* Call it after the restore and after each reload, with node.tag. It ends outdated boot tags. */
+void kith_offers_configure_tags(struct kith_offers *o, struct kith_bytes configured);
 
 /* Decides whether the client of a stored session can still be running. */
 struct kith_machine {

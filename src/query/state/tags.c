@@ -91,13 +91,17 @@ static int pack(struct pairs *p, const struct kith_alloc *alloc, struct kith_buf
 	return buf->len > KITH_TAGS_MAX ? KITH_ETOOBIG : 0;
 }
 
-static int advertise(struct pairs *p, const struct kith_alloc *alloc, struct kith_node *node, kith_us now)
+/* Also stores the tags for this boot, unless `offers` is NULL. */
+static int advertise(struct pairs *p, const struct kith_alloc *alloc, struct kith_node *node, kith_us now,
+		     struct kith_offers *offers)
 {
 	struct kith_buf buf;
 	int rc = pack(p, alloc, &buf);
 
 	if (rc == 0)
 		rc = kith_node_tags(node, now, (struct kith_bytes){buf.p, buf.len});
+	if (rc == 0 && offers != NULL)
+		kith_offers_set_boot_tags(offers, (struct kith_bytes){buf.p, buf.len});
 	kith_buf_fini(&buf);
 	return rc;
 }
@@ -124,7 +128,9 @@ int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_valu
 	kith_node_self(s->host.node, &self);
 	rc = gather(self.tags, set, unset, &p);
 	*is_same = rc == 0 && are_same(&p, self.tags);
-	return rc != 0 || *is_same ? rc : advertise(&p, &s->host.alloc, s->host.node, s->t.now);
+	if (rc != 0 || *is_same)
+		return rc;
+	return advertise(&p, &s->host.alloc, s->host.node, s->t.now, s->host.offers);
 }
 
 int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset, bool *is_same)
@@ -154,5 +160,5 @@ int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
 
 	if (rc == 0)
 		rc = set_all(&p, overrides);
-	return rc != 0 ? rc : advertise(&p, &kith_alloc_libc, node, now);
+	return rc != 0 ? rc : advertise(&p, &kith_alloc_libc, node, now, NULL);
 }

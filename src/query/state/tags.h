@@ -6,8 +6,9 @@
 #include "query/state/state.h"
 
 /* `set` is a map of text to text or nil, `unset` an array of texts or nil. Gives the node its new
- * tags, sorted by key. KITH_ETOOBIG (KITH_TAGS_MAX), KITH_EFULL (too many), KITH_ENOMEM,
- * KITH_EINVAL, KITH_ESTATE. If the tags are so already, sets *is_same and announces nothing. */
+ * tags, sorted by key, until the next boot. KITH_ETOOBIG (KITH_TAGS_MAX), KITH_EFULL (too many),
+ * KITH_ENOMEM, KITH_EINVAL, KITH_ESTATE. If the tags are so already, sets *is_same and announces
+ * nothing. */
 KITH_MUST_USE int kith_tags_change(struct kith_app *s, struct kith_value set,
 				   struct kith_value unset, bool *is_same);
 /* Makes the same change to the persistent tags, too. After an error, neither has changed. */

@@ -156,6 +156,7 @@ def reboot(c, d, rng):
     rng.choice(CHANGES)(c, d, rng)
     for facts in filter(None, (d.facts, d.saved_facts)):
         facts.apply({("check", sid): without_pass for sid in IDS}, UNKNOWN)
+        facts.apply({("tag", key): None for key in ("t0", "t1")}, UNKNOWN)
     if d.look_ready() and rng.random() < .5:
         d.signal(signal.SIGPWR)
         end(c, d, signal.SIGTERM)

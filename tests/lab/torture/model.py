@@ -45,7 +45,7 @@ class Cell:
 
 
 class Facts(collections.defaultdict):
-    """The cells of one host, by (kind, name). No cell of the kind "tag" is stored."""
+    """The cells of one host, by (kind, name)."""
 
     def __init__(self, factory=Cell):
         super().__init__(factory)
@@ -56,9 +56,7 @@ class Facts(collections.defaultdict):
             self[key].apply(change if callable(change) else lambda _, new=change: new, outcome)
 
     def restart(self):
-        for (kind, _), cell in self.items():
-            if kind == "tag":
-                cell.disk = {None}
+        for cell in self.values():
             cell.restart()
 
     def compare(self, name, observed, hidden):

@@ -4,6 +4,7 @@
 #include "query/broadcast/user_events.h"
 #include "query/calls/native.h"
 #include "query/front/serf/stream.h"
+#include "query/request/wait.h"
 #include "query/state/tags.h"
 
 enum { EVENT_BYTES_MAX = 512 };
@@ -30,7 +31,7 @@ static void tags(struct kith_request *r)
 				  kith_value_get(r->args, "DeleteTags"), &r->is_unchanged);
 
 	if (rc == 0)
-		kith_serf_done(r);
+		kith_wait_for_disk_briefly(r, KITH_RPC_KEEP_SERVICES, kith_serf_done);
 	else if (rc == KITH_ETOOBIG || rc == KITH_EFULL)
 		kith_serf_refuse(r, "Encoded length of tags exceeds limit of 512 bytes");
 	else

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: ISC */
+/* The row kith.tags. */
+#include "query/calls/native.h"
+#include "query/request/change.h"
+#include "query/request/wait.h"
+#include "query/state/tags.h"
+
+static void answer_tags(struct kith_request *r)
+{
+	struct kith_member self;
+
+	kith_node_self(r->s->host.node, &self);
+	kith_reply_ok(r);
+	kith_write_key(&r->w, "tags");
+	kith_write_tags(&r->w, self.tags);
+	kith_reply_end(r);
+}
+
+void kith_native_tags(struct kith_request *r)
+{
+	struct kith_value set = kith_value_get(r->args, "set");
+	struct kith_value unset = kith_value_get(r->args, "unset");
+	const bool persist = kith_arg_flag(r, "persist");
+	int rc = 0;
+
+	if (persist)
+		rc = kith_tags_persist(r->s, set, unset, &r->is_unchanged);
+	else if (!kith_change_only_lists(r))
+		rc = kith_tags_change(r->s, set, unset, &r->is_unchanged);
+	if (rc == KITH_ETOOBIG || rc == KITH_EFULL)
+		kith_reply_refuse(r, KITH_CALL_TOO_BIG, "the tags exceed 512 bytes in total",
+				  "shorten or unset some");
+	else if (rc == KITH_ENOMEM)
+		kith_reply_no_memory(r);
+	else if (rc != 0)
+		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
+	else if (persist)
+		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer_tags);
+	else if (!kith_change_only_lists(r))
+		kith_wait_for_disk_briefly(r, KITH_RPC_KEEP_SERVICES, answer_tags);
+	else
+		answer_tags(r);
+}
