@@ -206,7 +206,7 @@ static enum kith_exit follow(struct follower *f, const struct kith_pages *p)
 {
 	uint8_t digest[DIGEST_BYTES] = {0};
 	struct kith_value instance;
-	int64_t wait_ms;
+	int64_t wait_ms, recheck_ms;
 
 	for (size_t page = 0; page < p->count; page++) {
 		struct kith_value_walk walk = kith_pages_walk(p, page, f->what);
@@ -223,6 +223,9 @@ static enum kith_exit follow(struct follower *f, const struct kith_pages *p)
 		f->outdated_ms = 0;
 		wait_ms = WAIT_MS;
 	}
+	/* Some values of a filter change without an event. */
+	recheck_ms = (int64_t)kith_reply_uint(p->all[0].root, "recheck_ms", WAIT_MS);
+	wait_ms = recheck_ms < wait_ms ? recheck_ms : wait_ms;
 	if (f->is_taken)
 		return await_change(f->cli, kith_reply_uint(p->all[0].root, "index", 0), wait_ms);
 	(void)poll(NULL, 0, RETRY_MS);

@@ -4,6 +4,8 @@
 #include "query/broadcast/sending.h"
 #include "query/calls/forget_event.h"
 #include "query/request/conn.h"
+#include "query/state/drift.h"
+#include "query/state/filter.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -120,7 +122,7 @@ static void write_next(struct kith_request *r, const struct kith_member_ref *las
 }
 
 static void write_page(struct kith_request *r, const struct kith_member_list *list,
-		       const struct cursor *after, uint64_t limit)
+		       const struct kith_expr *filter, const struct cursor *after, uint64_t limit)
 {
 	const struct kith_member_ref *last = NULL;
 	uint32_t i = 0, told = 0;
@@ -137,6 +139,7 @@ static void write_page(struct kith_request *r, const struct kith_member_list *li
 	}
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "total", list->count);
+	kith_drift_write(&r->w, filter);
 	write_next(r, i < list->count ? last : NULL);
 	kith_reply_end(r);
 }
@@ -165,7 +168,7 @@ void kith_native_members(struct kith_request *r)
 		kith_member_list_fini(&list);
 	} else {
 		if (list.count > 0 || !kith_reply_if_unready(r))
-			write_page(r, &list, has_after ? &after : NULL, limit);
+			write_page(r, &list, &wanted.filter, has_after ? &after : NULL, limit);
 		kith_member_list_fini(&list);
 	}
 }

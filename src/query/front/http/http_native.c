@@ -8,6 +8,7 @@
 #include "query/request/reply.h"
 #include "query/request/wait.h"
 #include "query/state/changes.h"
+#include "query/state/drift.h"
 #include "query/state/filter.h"
 #include "query/state/members.h"
 
@@ -45,14 +46,12 @@ static uint64_t index_of_failover(const struct kith_http_call *c)
 	return kith_failover_index(c->host->directory, c->params[0]);
 }
 
-/* All that are given are one. As kith_expr_parse(). */
-static int read_filter(const struct kith_http_call *c, const struct kith_expr_fields *fields,
-		       struct kith_expr *out)
+/* All filters that are given are one. */
+static struct kith_bytes join_filters(const struct kith_http_call *c, char whole[KITH_EXPR_TEXT_MAX + 2])
 {
-	char whole[KITH_EXPR_TEXT_MAX + 2], why[KITH_EXPR_WHY_MAX];
 	struct kith_text t;
 
-	kith_text_init(&t, whole, sizeof(whole));
+	kith_text_init(&t, whole, KITH_EXPR_TEXT_MAX + 2);
 	for (uint32_t i = 0; i < c->request.arg_count; i++) {
 		const struct kith_http_arg *arg = &c->request.args[i];
 
@@ -61,10 +60,18 @@ static int read_filter(const struct kith_http_call *c, const struct kith_expr_fi
 		kith_text_str(&t, "\n");
 		kith_text_mem(&t, (const char *)arg->value.p, arg->value.len);
 	}
+	return (struct kith_bytes){(uint8_t *)whole, t.len};
+}
+
+/* As kith_expr_parse(). */
+static int read_filter(const struct kith_http_call *c, const struct kith_expr_fields *fields,
+		       struct kith_expr *out)
+{
+	char whole[KITH_EXPR_TEXT_MAX + 2], why[KITH_EXPR_WHY_MAX];
+	const struct kith_bytes text = join_filters(c, whole);
+
 	out->count = 0;
-	if (t.len == 0)
-		return 0;
-	return kith_expr_parse(out, fields, (struct kith_bytes){(uint8_t *)whole, t.len}, why);
+	return text.len > 0 ? kith_expr_parse(out, fields, text, why) : 0;
 }
 
 /* Of the kinds that are asked for, all without, and that pass the filter. */
@@ -87,6 +94,26 @@ static uint64_t (*const indexes[])(const struct kith_http_call *c) = {
 	[KITH_WATCH_SERVICES] = index_of_services, [KITH_WATCH_FAILOVER] = index_of_failover,
 	[KITH_WATCH_CHANGES] = index_of_changes,
 };
+
+/* Returns the index of the call's answer. Sets *drifts if that index can move without an event. */
+static uint64_t index_of(const struct kith_http_call *c, const struct kith_call *m, bool *drifts)
+{
+	const bool is_members = m->watch == KITH_WATCH_MEMBERS;
+	const struct kith_http_arg *name = kith_http_arg(c, "name");
+	const uint64_t index = indexes[m->watch](c);
+	char whole[KITH_EXPR_TEXT_MAX + 2];
+	struct kith_expr filter;
+	uint64_t drifted;
+
+	*drifts = (is_members || m->watch == KITH_WATCH_SERVICES) &&
+		  read_filter(c, is_members ? &kith_filter_members : &kith_filter_services, &filter) == 0 &&
+		  kith_drifts(&filter);
+	if (!*drifts)
+		return index;
+	drifted = kith_drift_index(c->host->app, name != NULL ? name->value : kith_bytes_of(""), &filter,
+				   join_filters(c, whole));
+	return drifted > index ? drifted : index;
+}
 
 /* --- arguments ------------------------------------------------------------------------------- */
 
@@ -286,17 +313,21 @@ static bool waits(struct kith_http_call *c, const struct kith_call *m)
 	const bool is_first = c->until == KITH_NEVER;
 	uint64_t wait_ms = 0;
 	kith_us wait;
+	bool drifts;
 
 	if (is_first) /* of changes the present one is meant when none is given */
 		c->known = m->watch == KITH_WATCH_CHANGES ? last : 0;
 	if (!take_number(c, known_arg(m), UINT64_MAX, &c->known) ||
 	    !take_number(c, "wait_ms", KITH_RPC_CHANGES_WAIT_MS, &wait_ms))
 		return true;
-	if (wait_ms == 0 || c->known > last || c->is_over || (is_first && is_mistaken(c, m)) ||
-	    indexes[m->watch](c) > c->known)
-		return false;
 	wait = (kith_us)wait_ms * KITH_MS;
-	kith_http_wait(c, is_first ? kith_us_add(c->t.now, wait + c->t.now % (wait / 16 + 1)) : c->until);
+	if (is_first)
+		c->ends_at = kith_us_add(c->t.now, wait + c->t.now % (wait / 16 + 1));
+	if (c->t.now >= c->ends_at || c->known > last || (is_first && is_mistaken(c, m)) ||
+	    index_of(c, m, &drifts) > c->known)
+		return false;
+	c->is_over = false; /* only the time until a recheck may be */
+	kith_http_wait(c, drifts ? kith_us_min(c->ends_at, kith_drift_recheck_at(c->t.now)) : c->ends_at);
 	return true;
 }
 
@@ -333,6 +364,7 @@ void kith_http_native(struct kith_http_call *c)
 	if (m->watch != KITH_WATCH_NONE) {
 		const struct kith_http_arg *name = m->is_lookup ? kith_http_arg(c, "name") : NULL;
 		const struct kith_bytes service = name != NULL ? name->value : kith_bytes_of("");
+		bool drifts;
 
 		(void)!kith_directory_follow(c->host->directory, c->t.now);
 		/* A long poll on an incomplete view would only delay its failure. */
@@ -340,7 +372,7 @@ void kith_http_native(struct kith_http_call *c)
 			return;
 		/* The row answers with what is so now, and an older index would wake for that once more. */
 		(void)!kith_directory_update(c->host->directory);
-		c->r.index = m->watch != KITH_WATCH_CHANGES ? indexes[m->watch](c) : 0;
+		c->r.index = m->watch != KITH_WATCH_CHANGES ? index_of(c, m, &drifts) : 0;
 	}
 	kith_buf_init(&args, c->body.alloc, KITH_RPC_BODY_MAX);
 	if (read_args(c, &args))

@@ -473,6 +473,23 @@ static void a_rescan_takes_turns_and_misses_no_row(void **state)
 	}
 }
 
+static void a_view_follows_a_round_trip_within_a_second(void **state)
+{
+	struct kith_topic *near;
+
+	(void)state;
+	settle();
+	near = watch(KITH_TOPIC_SERVICES, "web", "rtt<5ms");
+	assert_int_equal(near->copy->answer.count, 1); /* this host */
+	w.node->members[1].rtt = 1000;
+	assert_in_range(kith_feeds_deadline(&w.app) - w.t.now, 1, KITH_SECOND);
+	rpc_world_run(&w, kith_feeds_deadline(&w.app) - w.t.now);
+	while (kith_rpc_ready(w.server) != NULL)
+		;
+	follow();
+	assert_int_equal(near->copy->answer.count, 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -488,6 +505,7 @@ int main(void)
 		TEST(one_user_leaves_room_for_others),
 		TEST(root_has_the_same_share_on_the_application_socket),
 		TEST(a_rescan_takes_turns_and_misses_no_row),
+		TEST(a_view_follows_a_round_trip_within_a_second),
 	};
 
 	return cmocka_run_group_tests_name("query/feed", tests, NULL, NULL);
