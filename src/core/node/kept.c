@@ -127,7 +127,7 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 			kith_silence_end(n, p);
 	}
 	kith_mesh_restore_path(n, p, path_of(h));
-	p->is_kept = true;
+	p->is_kept = p->is_recalled = true;
 	return 0;
 }
 

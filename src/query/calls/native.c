@@ -6,6 +6,7 @@
 #include "query/request/conn.h"
 #include "query/state/drift.h"
 #include "query/state/filter.h"
+#include "query/state/proof.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -125,7 +126,7 @@ static void write_page(struct kith_request *r, const struct kith_member_list *li
 		       const struct kith_expr *filter, const struct cursor *after, uint64_t limit)
 {
 	const struct kith_member_ref *last = NULL;
-	uint32_t i = 0, told = 0;
+	uint32_t i = 0, told = 0, unproven = 0;
 	struct kith_member m;
 
 	while (after != NULL && i < list->count && !is_after(&list->refs[i], after))
@@ -140,6 +141,9 @@ static void write_page(struct kith_request *r, const struct kith_member_list *li
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "total", list->count);
 	kith_drift_write(&r->w, filter);
+	for (uint32_t j = 0; j < list->count; j++)
+		unproven += kith_node_is_unproven(r->s->host.node, &list->refs[j].mid);
+	kith_proof_write(&r->w, r->s, unproven);
 	write_next(r, i < list->count ? last : NULL);
 	kith_reply_end(r);
 }

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/state/proof.h"
+
+/* A member that is up synchronises sooner. After that, a lone host has no better source to wait for. */
+static const kith_us sync_patience_us = 5 * KITH_SECOND;
+
+uint32_t kith_proof_count_members(const struct kith_app *s)
+{
+	struct kith_member m;
+	uint32_t count = 0;
+
+	for (uint32_t cursor = 0; kith_node_members(s->host.node, &cursor, &m);)
+		count += m.status == KITH_STATUS_ALIVE &&
+			 kith_node_is_unproven(s->host.node, &m.mid);
+	return count;
+}
+
+static bool is_unsynced(const struct kith_app *s)
+{
+	struct kith_view view;
+
+	if (s->t.now - s->born >= sync_patience_us)
+		return false;
+	kith_node_view(s->host.node, &view);
+	return view.synced == KITH_NEVER && kith_proof_count_members(s) > 0;
+}
+
+void kith_proof_write(struct kith_writer *w, const struct kith_app *s, uint64_t unproven)
+{
+	if (unproven > 0)
+		kith_write_key_u64(w, "unproven", unproven);
+	if (is_unsynced(s))
+		kith_write_key_bool(w, "unsynced", true);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * query/state/proof.h: how far a count rests on the snapshot alone. A lookup may use the snapshot,
+ * but kith wait must not.
+ */
+#ifndef KITH_QUERY_PROOF_H
+#define KITH_QUERY_PROOF_H
+
+#include "query/state/state.h"
+
+/* Counts the live members for which kith_node_is_unproven() holds. */
+uint32_t kith_proof_count_members(const struct kith_app *s);
+/* Adds "unproven" to a reply if that many of its matches may be down, and "unsynced" if it may lack
+ * what happened while kithd was stopped. */
+void kith_proof_write(struct kith_writer *w, const struct kith_app *s, uint64_t unproven);
+
+#endif
