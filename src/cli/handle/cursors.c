@@ -58,6 +58,16 @@ static uint32_t find_oldest(const struct kith_cursors *c)
 	return oldest;
 }
 
+int64_t kith_cursors_horizon_ms(const struct kith_cursors *c)
+{
+	const int64_t oldest_ms =
+		c->count == KITH_CURSORS_MAX
+			? (int64_t)kith_get_u64(c->slots[find_oldest(c)] + TIME_AT)
+			: 0;
+
+	return oldest_ms > c->since_unix_ms ? oldest_ms : c->since_unix_ms;
+}
+
 uint32_t kith_cursors_get(const struct kith_cursors *c, const struct kith_position *at)
 {
 	const uint32_t i = find(c, at);

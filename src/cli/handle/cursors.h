@@ -35,6 +35,8 @@ struct kith_position {
 /* Reads the file, or starts an empty one at since_unix_ms. Returns 0 or errno; EILSEQ if it has
  * another format. */
 int kith_cursors_load(struct kith_cursors *c, int fd, int64_t since_unix_ms);
+/* Returns the unix time up to which a position may be missing: the file's start, or its oldest slot. */
+int64_t kith_cursors_horizon_ms(const struct kith_cursors *c);
 /* Returns the last finished seq of that origin and epoch, or 0. */
 uint32_t kith_cursors_get(const struct kith_cursors *c, const struct kith_position *at);
 /* Stores a position. Returns 0, or errno if it is only in memory. */

@@ -50,8 +50,9 @@ void kith_invocation_write_input(const struct kith_invocation *in, FILE *f)
 	struct kith_bytes payload;
 	struct kith_value member;
 
-	while (kith_value_next(&members, &member))
-		write_member(f, member);
+	for (size_t i = 0; kith_value_next(&members, &member); i++)
+		if (in->skipped == NULL || !in->skipped[i])
+			write_member(f, member);
 	if (!kith_value_bytes(kith_value_get(in->record->root, "Payload"), &payload) ||
 	    payload.len == 0)
 		return;

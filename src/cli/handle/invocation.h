@@ -9,6 +9,7 @@
 struct kith_invocation {
 	struct kith_reply *record; /* of kith.follow */
 	struct kith_reply *stats;  /* Serf's, for this host's name and tags */
+	const bool *skipped;	   /* for each of the record's members, or NULL */
 };
 
 void kith_invocation_write_input(const struct kith_invocation *in, FILE *f);

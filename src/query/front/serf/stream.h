@@ -18,7 +18,8 @@ void kith_stream_event(struct kith_serf *s, const struct kith_event *e);
 /* A client reads the member list, so later events must not cancel the changes that wait. */
 void kith_stream_listed(struct kith_serf *s);
 void kith_serf_stream(struct kith_request *r);
-/* kith.follow: opens a handler's stream, which begins with a member-join of all live members. */
+/* kith.follow: opens a handler's stream, which begins with a member-join of all live members. If the
+ * handler follows departures, the reply has events for all left and failed members, as "departed". */
 void kith_native_follow(struct kith_request *r);
 /* Sends a record about one member that has left, at once. */
 void kith_stream_send_member(struct kith_serf *s, enum kith_tell_kind kind, const struct kith_member *m);
