@@ -167,7 +167,7 @@ static int open_directory(struct kith_pick_cache *cache, const struct kith_node 
 	d->alone.period_us = cache->period_us;
 	error = kith_directory_update(d);
 	if (error == 0)
-		kith_alone_restore(d);
+		kith_directory_remember_lost(d);
 	return error;
 }
 

@@ -99,17 +99,14 @@ void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 }
 
 /* The snapshot has both times in whole seconds. */
-void kith_alone_restore(struct kith_directory *d)
+void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e)
 {
-	for (uint32_t i = 0; i < d->member_count; i++) {
-		const struct kith_member *m = kith_directory_by_id(d, i);
-		struct kith_alone_group *g = group_of(&d->alone, m);
+	struct kith_alone_group *g = group_of(a, &e->member);
 
-		if (!is_worth_remembering(m) || m->since <= g->contact_at - KITH_SECOND)
-			continue;
-		remember(g, kith_listed_member_find(d, &m->mid), m->since);
-		d->alone.must_publish |= keeps(&d->alone);
-	}
+	if (!is_worth_remembering(&e->member) || e->member.since <= g->contact_at - KITH_SECOND)
+		return;
+	remember(g, e, e->member.since);
+	a->must_publish |= keeps(a);
 }
 
 /* --- the host --- */

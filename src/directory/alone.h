@@ -74,9 +74,6 @@ void kith_alone_init(struct kith_alone *a);
 void kith_alone_configure(struct kith_alone *a, enum kith_when_alone setting);
 /* Returns whether the answers rest on old knowledge. The node must then retain failed members. */
 bool kith_alone_is_keeping(const struct kith_alone *a);
-/* Remembers the members that failed after the last contact, but before the directory's first update.
- * Call it after that update; it takes effect with the next. */
-void kith_alone_restore(struct kith_directory *d);
 
 /* The rest is for the directory. */
 enum kith_memory kith_alone_memory(const struct kith_alone *a, const struct kith_listed_member *e);
@@ -92,5 +89,7 @@ void kith_alone_end(struct kith_directory *d, const struct kith_view *v,
 /* Call it for a changed member, before its instances follow. */
 void kith_alone_follow(struct kith_alone *a, struct kith_listed_member *e,
 		       const struct kith_listed_member *old);
+/* Call it for each member that failed before the first update. */
+void kith_alone_restore(struct kith_alone *a, struct kith_listed_member *e);
 
 #endif
