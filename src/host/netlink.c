@@ -24,6 +24,16 @@ const uint8_t *kith_netlink_attribute(const struct nlmsghdr *h, size_t body_len,
 	return NULL;
 }
 
+/* A dump that fails, as without the module of its protocol, also ends with NLMSG_DONE. */
+static bool is_success(const struct nlmsghdr *h, size_t len)
+{
+	int error = 0;
+
+	if (len >= NLMSG_LENGTH(sizeof error) && h->nlmsg_len >= NLMSG_LENGTH(sizeof error))
+		memcpy(&error, kith_netlink_body(h), sizeof error);
+	return h->nlmsg_type == NLMSG_DONE && error >= 0;
+}
+
 static bool read_rows(int fd, kith_netlink_row_f *on_row, void *ctx)
 {
 	union {
@@ -37,7 +47,7 @@ static bool read_rows(int fd, kith_netlink_row_f *on_row, void *ctx)
 			const struct nlmsghdr *h = (const void *)(in.bytes + at);
 
 			if (h->nlmsg_type < NLMSG_MIN_TYPE)
-				return h->nlmsg_type == NLMSG_DONE;
+				return is_success(h, (size_t)len - at);
 			if (h->nlmsg_len < sizeof *h || at + h->nlmsg_len > (size_t)len ||
 			    !on_row(ctx, h))
 				return false;
