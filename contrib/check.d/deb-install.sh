@@ -312,15 +312,23 @@ check.exec = touch /tmp/made && echo /tmp/made is empty, not found in /proc/self
 check.exec = cat /etc/shadow
 CONF
 on a 'touch /home/ready /tmp/ready /dev/ready; chmod 777 /srv; systemctl restart kithd'
-for case in proc:command-checks process:command-checks ionice:command-checks home:ProtectHome=no \
-	tmp:PrivateTmp=no device:PrivateDevices=no write:ReadWritePaths=; do
+for case in ionice:command-checks home:ProtectHome=no tmp:PrivateTmp=no \
+	device:PrivateDevices=no write:ReadWritePaths=; do
 	check "the check ${case%:*} names the sandbox and its cure" note_of "${case%:*}" "sandbox.*${case#*:}"
 done
 for case in 'other-file:No such file' 'other-failure:is empty' 'other-right:Permission denied'; do
 	check "the check ${case%:*} keeps its own note" note_of "${case%:*}" "${case#*:}"
 done
-check "a live server that pgrep -f cannot see stays in the answers, with a note" on a '
+check "checks see /proc and other processes without a drop-in" until_true on a '
+	for name in proc process pattern; do kith --plain check $name | grep ^passing; done'
+check "so pgrep -f fails for a dead server, and no note is needed" until_true on a '
+	kith --plain check dead | grep ^critical; kith --json status >status; not grep check_blind status'
+unit kithd.service.d/hidden.conf '[Service]' ProtectProc=invisible
+on a 'systemctl restart kithd'
+check "where /proc hides processes, a check names the cure" note_of process 'remove hidepid or ProtectProc='
+check "and a live server that pgrep -f cannot see stays in the answers, with a note" on a '
 	kith wait "service pattern>=1"; kith --json status | grep check_blind'
+on a 'rm /etc/systemd/system/kithd.service.d/hidden.conf'
 unit kithd.service.d/cures.conf "$(cat "$work/a/usr/share/kith/command-checks.conf")" \
 	ProtectHome=no PrivateTmp=no PrivateDevices=no ReadWritePaths=/srv
 check "each cure works" on a '
@@ -328,8 +336,6 @@ check "each cure works" on a '
 	for name in proc process pattern ionice home tmp device write; do
 		kith wait "service $name>=1"; timeout 60 sh -c "until kith --plain check $name | grep ^passing; do sleep 0.1; done"
 	done'
-check "pgrep -f then fails for a dead server, and the note ends" until_true on a '
-	kith --plain check dead | grep ^critical; kith --json status >status; not grep check_blind status'
 on a 'rm /home/ready; systemctl restart kithd'
 check "a lifted restriction is not blamed" note_of home 'cat: /home/ready: No such file'
 on a 'rm -r /etc/kith/conf.d/sandbox.conf /etc/systemd/system/kithd.service.d

@@ -43,6 +43,9 @@ check "a drop-in may use a duration that only kith knows" limit_is 5000000000ns 
 check "a value that is no time span keeps the usual limit" limit_is soon 60s
 check "also if it looks like an option" limit_is --version 10s wg-quick@wg0.service
 
+check "command checks see /proc as any user does" \
+	sh -c '! grep -E "^(ProtectProc|ProcSubset)=" "$@"' sh "$top_builddir/kithd.service" "$top_builddir/kithd@.service"
+
 if ! command -v systemd-analyze >/dev/null; then
 	skip "a drop-in sets the limit" "systemd-analyze is missing"
 	skip "systemd understands the service" "systemd-analyze is missing"

@@ -148,8 +148,6 @@ static const struct {
 	bool (*is_in_force)(void);
 	const char *explanation;
 } rules[] = {
-	{misses_file, {"/proc/"}, hides_proc, "kithd's sandbox hides /proc" DROP_IN},
-	{prints, {"Cannot get system uptime"}, hides_proc, "kithd's sandbox hides /proc" DROP_IN},
 	{misses_file,
 	 {"/home/"},
 	 hides_home,
@@ -178,7 +176,10 @@ static const struct {
 	 {"\"no new privileges\"", "cap_set_proc: Operation not permitted"},
 	 forbids_privileges,
 	 "kithd's sandbox forbids gaining privileges; use a TTL check instead"},
-	{runs, {PROCESS_LISTERS}, hides_proc, "kithd's sandbox hides other processes" DROP_IN},
+	{runs,
+	 {PROCESS_LISTERS},
+	 hides_proc,
+	 "/proc hides other processes; remove hidepid or ProtectProc="},
 };
 
 const char *kith_sandbox_explain(const char *command, const char *output)
