@@ -59,8 +59,8 @@ check "the demo runs" bare 'kith demo'
 need "servers for HTTP and TLS start" on admin '
 	openssl req -x509 -newkey rsa:2048 -nodes -keyout key -out /bare/ca -subj /CN=test \
 		-addext subjectAltName=IP:127.0.0.1
-	setsid -f openssl s_server -www -accept 127.0.0.1:8443 -key key -cert /bare/ca >/dev/null 2>&1
-	touch /bare/www/index.html; busybox httpd -p 127.0.0.1:8080 -h /bare/www'
+	setsid -f openssl s_server -www -accept 8443 -key key -cert /bare/ca >/dev/null 2>&1
+	touch /bare/www/index.html; busybox httpd -p 8080 -h /bare/www'
 need "kithd starts with a numeric group" bare '
 	kith init bare; setsid kithd -o control.group=4321 >log 2>&1 &
 	kith wait ready --for 1m; test $(stat -c %g /run/kith/kithd.sock) = 4321'

@@ -39,7 +39,7 @@ check "the three programs are for arm64, and have build ids" on trixie '
 need "the archive for amd64 installs, and runs an HTTP check" on trixie '
 	source/build-archive/kith/install; kith init prod --seed 192.0.2.1
 	kithd -o http.listen=127.0.0.1:5485 >log 2>&1 &
-	kith wait ready --for 1m; kith register page:5485 --check-http http://127.0.0.1:5485/
+	kith wait ready --for 1m; kith register page:5484 --check-http http://127.0.0.1:5485/
 	kith wait "service page==1" --for 1m'
 check "an arm64 member joins, and each member lists the other's service" on trixie '
 	arm="qemu-aarch64 kith/bin/kith --socket /root/arm.sock"

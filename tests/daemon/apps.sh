@@ -90,7 +90,7 @@ done
 denied "does not belong to this user" ann drain
 denied "does not belong to this user" ann deregister db
 denied "belongs to another user" ann register db:1 --id db-2
-denied "belongs to another user" ann run --service db:1 -- sleep 600
+denied "belongs to another user" ann run --service db -- sleep 600
 denied "only with GET or HEAD" ann register x --check-http "http://$(addr a)/" --check-method POST
 
 library=$top_builddir/.libs/libkith-client.so
@@ -104,7 +104,9 @@ else
 	skip "libkith-client needs no option" "by design: no shared library was built"
 fi
 
-$as_ann "$kith" run --service job:1 -- sleep 600 >"$tmp/run.log" 2>&1 &
+# shellcheck disable=SC2086 # a command with its flags
+python3 "$top_srcdir/tests/support/listening.py" 21001 \
+	$as_ann "$kith" run --service job:21001 -- sleep 600 >"$tmp/run.log" 2>&1 &
 echo $! >"$tmp/run.pid"
 check "kith run needs no option" until_true offers job job
 check "a reload keeps the owners" ask a reload

@@ -18,7 +18,7 @@ from signal import SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM, SIGTSTP, 
 
 import http_lib
 import interop
-from harness import Skip
+from harness import Skip, listen
 from interop import BUILD, PATIENCE_S, until
 
 RUN = ["kith", "run", "--service", "web"]
@@ -163,7 +163,7 @@ def another_stop_signal_arrives_unchanged(d):
 
 def a_program_that_outlives_sigquit_returns(d):
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        closed = start("kith", "run", "--service=closed:1", "./probe", "closed")
+        closed = start("kith", "run", f"--service=closed:{listen(21001)}", "./probe", "closed")
         serving = start("kith", "run", f"--service=open:{listener.getsockname()[1]}", "--check-ttl=1h",
                         "./probe", "open")
         held = start("kith", "run", "--service=held", "./probe", "held")

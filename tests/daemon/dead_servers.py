@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-from harness import Process, Skip, finish, run_cases, skip_all, until
+from harness import Process, Skip, finish, listen, run_cases, skip_all, until
 from interop import BUILD, Daemon
 
 
@@ -123,10 +123,11 @@ def the_catalog_sets_the_tags_of_an_own_service(d):
     assert sorted(row[0] for row in instances(d, "db")) == ["@A:second", "@b:db", "db"]
     for own, published in ("a", "a"), ("a", "primary"), ("b", "b"):  # the tags outlast a session
         with subprocess.Popen([f"{BUILD}/kith", "--socket", d.home / "kithd.sock", "run", "--service",
-                               "zone:1", "--tag", own, "cat"], stdin=subprocess.PIPE):
+                               f"zone:{listen(21001)}", "--tag", own, "cat"],
+                              stdin=subprocess.PIPE):
             until(lambda: instances(d, "zone"))
             assert instances(d, "zone")[0][2] == [published]
-            tag("primary", Service="zone")
+            tag("primary", Service="zone", Port=21001)
             until(lambda: instances(d, "zone")[0][2] == ["primary"])
         until(lambda: not instances(d, "zone"))
         d.restart()

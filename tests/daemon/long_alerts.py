@@ -12,7 +12,7 @@ import time
 import urllib.parse
 from pathlib import Path
 
-from harness import Process
+from harness import Process, listen
 from shifted import BUILD, OWN_IP, Clock, Host, check, found, run, until
 
 RULES = Path(__file__).resolve().parents[2] / "contrib/prometheus/kith.rules.yml"
@@ -51,7 +51,7 @@ def shut_down(host):
 
 def serve(host, name, release=0):
     """The program is cat, which exits when its input is closed."""
-    words = ["run", "--service", name + ":80", "--meta", f"release={release}", "cat"]
+    words = ["run", "--service", f"{name}:{listen(21080)}", "--meta", f"release={release}", "cat"]
     process = Process([BUILD / "kith", *words], env=host.env, stdin=subprocess.PIPE,
                       stderr=subprocess.PIPE)
     until(lambda: any(s["node"] == host.name for s in host.ask("services", name).get("services", ())))

@@ -15,7 +15,7 @@ import tempfile
 from pathlib import Path
 
 import harness
-from harness import Process, Skip, case, finish, skip_all
+from harness import Process, Skip, case, finish, listen, skip_all
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
 SOURCE = Path(os.environ["top_srcdir"]).resolve()
@@ -120,11 +120,12 @@ def clients_find_their_users_kithd_when_it_starts_later(h):
     if any(map(os.path.exists, re.findall(rb"/[!-~]+/kithd.sock", LIBRARY.read_bytes()))):
         raise Skip("this machine runs a kithd of its own")
     program = h.program(0, "cannot reach", "look", user)
-    run = h.spawn(*user, "sh", "-c", 'exec "$0" run --service early:2 sleep 99 2>&1', BUILD / "kith")
+    run = h.spawn(*user, "sh", "-c", f'exec "$0" run --service early:{listen(21002)} sleep 99 2>&1',
+                  BUILD / "kith")
     assert "cannot reach" in run.stdout.readline()
     os.symlink(".", "kith")
     assert program("register", 1) == "ok"
-    until(lambda: sorted(ports()) == [1, 2])
+    until(lambda: sorted(ports()) == [1, 21002])
     os.remove("kith")
     assert f"{os.getcwd()}/kith/kithd.sock" in program("event")
 

@@ -131,7 +131,8 @@ check "and so exits with 1" exited 1
 # run_in_a ARGUMENT...: kith run, which ends by itself in no test; its process in $run_pid.
 run_in_a() {
 	rm -f "$tmp/sleeper.pid"
-	"$kith" --socket "$tmp/a.sock" run "$@" >"$tmp/run.out" 2>&1 &
+	python3 "$top_srcdir/tests/support/listening.py" 9000 \
+		"$kith" --socket "$tmp/a.sock" run "$@" >"$tmp/run.out" 2>&1 &
 	run_pid=$!
 }
 # A name for a process of ours alone, so that its end can be seen.

@@ -6,6 +6,7 @@ import json
 import signal
 import time
 
+from harness import listen
 from registration import BUILD, QUEUED, kith, main, ports, until
 
 SOCKETS = ("./kithd.sock", "./b.sock")
@@ -43,9 +44,9 @@ def a_later_successor_gets_a_drained_id(h):
     assert old("drain", 1) == old("register", 1) == "ok" and ports() == []
     h.restart()
     assert ports() == []
-    h.spawn(BUILD / "kith", "run", "--service", "web:2", "sleep", "600")
-    until(lambda: ports() == [2])
-    assert old("deregister") == "ok" and ports() == [2]
+    h.spawn(BUILD / "kith", "run", "--service", f"web:{listen(21002)}", "sleep", "600")
+    until(lambda: ports() == [21002])
+    assert old("deregister") == "ok" and ports() == [21002]
 
 
 def the_drain_of_an_operator_moves_no_id(h):
@@ -58,7 +59,8 @@ def the_drain_of_an_operator_moves_no_id(h):
 
 
 def run(h, port):
-    process = h.spawn(BUILD / "kith", "run", "--service", f"web:{port}", "--grace=1h", "sleep", "600")
+    process = h.spawn(BUILD / "kith", "run", "--service", f"web:{listen(port)}", "--grace=1h",
+                      "sleep", "600")
     until(lambda: ports("--all") == [port])
     return process
 
@@ -69,8 +71,8 @@ def is_stopping():
 
 
 def a_stopping_run_passes_on_its_id_and_the_drain_of_an_operator(h):
-    holder = run(h, 1)
-    for port, number in (2, signal.SIGTERM), (3, signal.SIGQUIT):
+    holder = run(h, 21001)
+    for port, number in (21002, signal.SIGTERM), (21003, signal.SIGQUIT):
         assert not is_stopping()
         holder.send_signal(number)
         until(is_stopping)
@@ -79,19 +81,19 @@ def a_stopping_run_passes_on_its_id_and_the_drain_of_an_operator(h):
         old.kill_group()
         assert ports() == [] and "new disk" in kith("services", "--all").stdout
     kith("undrain", "web").check_returncode()
-    until(lambda: ports() == [3])
+    until(lambda: ports() == [21003])
 
 
 def no_undrain_returns_a_stopping_run(h):
-    run(h, 1).terminate()
+    run(h, 21001).terminate()
     until(lambda: ports() == [])
     for words in [], ["web"]:
         kith("drain", *words).check_returncode()
         assert "web stays drained" in kith("undrain", *words).stderr and ports() == []
         h.restart()
         assert ports() == []
-    run(h, 2)
-    assert ports() == [2]
+    run(h, 21002)
+    assert ports() == [21002]
 
 
 def no_reason_turns_the_drain_of_an_operator_into_a_stop(h):

@@ -21,7 +21,7 @@ import time
 from pathlib import Path
 
 from effects import audit, facts, side_effects
-from harness import PATIENCE_S, Process, check, end_all, finish, until
+from harness import PATIENCE_S, Process, check, end_all, finish, listen, until
 
 BUILD = Path(os.environ["top_builddir"]).resolve()
 SOURCES = Path(os.environ["top_srcdir"]).resolve() / "src"
@@ -253,7 +253,8 @@ def services(first):
         first.follow(first.run(f"kith drain -- {word}"), "kith undrain")
         first.follow(undo, "kith deregister")
         first.run(f"kith register web:80 --id={word}")
-        first.follow(first.refused(f"kith run --service web:80 --id={word} true"), "kith deregister")
+        first.follow(first.refused(f"kith run --service web:{listen(21080)} --id={word} true"),
+                     "kith deregister")
         undo = first.run(f"kith tag set -- {word}=1")
         first.follow(first.run(f"kith tag set -- {word}=2"), "kith tag set")
         first.follow(undo, "kith tag unset")

@@ -81,9 +81,10 @@ if command -v prlimit >/dev/null; then
 	check "no withdrawal is stored, which an older release would repeat" \
 		test "$(grep -c job "$tmp/owner/services")" -eq 0
 	prlimit --pid "$(pid owner)" --fsize=0:
-	"${kith:?}" --socket "$tmp/owner.sock" run --service job:88 -- sleep 300 >/dev/null 2>&1 &
+	"${kith:?}" --socket "$tmp/owner.sock" run --service job:21088 -- \
+		python3 "$top_srcdir/tests/support/listening.py" 21088 sleep 300 >/dev/null 2>&1 &
 	echo $! >"$tmp/job.pid"
-	check "the member lists a session on a full disk" until_true lists_port job 88
+	check "the member lists a session on a full disk" until_true lists_port job 21088
 	# A session does not wait for the disk, but this later change does.
 	ask owner -q tag set --persist generation=3 2>/dev/null
 	check "the owner cannot store it" test $? -eq 70
@@ -91,7 +92,7 @@ if command -v prlimit >/dev/null; then
 	ask owner -q tag set --persist generation=4
 	restart_owner
 	check "the session returns" ask owner wait 'service job>=1' --for 20s
-	check "and the member lists it" until_true lists_port job 88
+	check "and the member lists it" until_true lists_port job 21088
 	stop job
 else
 	skip "a session on a full disk stays" "prlimit(1) is missing"

@@ -46,7 +46,7 @@ POOL = [("web-1", "kith authority pool app && kith renew --install app.pool"),
 AGENT = [("web-1", "kith init prod && kith admit app >FILE")]
 WEB = [("web-1", "kith register web:8080 --tag v2")]
 WEB_2 = [("web-1", "kith register web:8081 --id second")]
-WEBD = [("web-1", "touch health; printf '#!/bin/sh\\nexec python3 -m http.server -b 127.0.0.1 8080' >webd;"
+WEBD = [("web-1", "touch health; printf '#!/bin/sh\\nexec python3 -m http.server -b :: 8080' >webd;"
                   "chmod +x webd")]
 CRASH = [("db-3", "systemctl kill -s KILL kithd"), ("web-1", "kith wait 'member db-3 failed'")]
 RECOVER = [("db-3", "systemctl start kithd"), ("web-1", "kith wait 'member db-3 alive'")]
@@ -100,7 +100,7 @@ BEFORE = {
     "kith dns -v web": [("web-1", "kith wait 'service web>=1'")],
     "kith members zone=b state=failed": until("kith rtt db-1 db-3") + CRASH,
     "kith watch members tag:role=db": RECOVER,
-    "kith register ssh": [("b", "python3 -m http.server -b 127.0.0.1 22 &"),
+    "kith register ssh": [("b", "python3 -m http.server -b :: 22 &"),
                           ("b", "until : </dev/tcp/127.0.0.1/22; do sleep 0.1; done")],
     "kith query kernel": until("kith query kernel"),
 }

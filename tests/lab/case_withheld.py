@@ -3,12 +3,14 @@
 """A registration outlasts an absent address or right, and a damaged file of services is reported."""
 
 import subprocess
+import sys
 from pathlib import Path
 
 from datacenter import ip, plug, problems, start, unplug
 from lab import BOUND_S, KITH, KITHD, check, run, scene, wait_for
 
 FLOATING = "10.77.9.9"
+SERVER = "import socket, sys; s = socket.create_server(('', 1)); sys.stdin.read()"
 
 
 def begin(lab, conf):
@@ -73,8 +75,8 @@ def floating_address(lab):
     check("its configuration passes with a warning", checker.returncode == 0 and FLOATING in output, output)
     ip(host, f"addr add {FLOATING}/16 dev kith0")
     do(host, "register", "db", "--addr", FLOATING)
-    with host.spawn(KITH, "-s", host.socket, "run", "--service", "job:1", "--addr", FLOATING, "--", "cat",
-                    stdin=subprocess.PIPE):
+    with host.spawn(KITH, "-s", host.socket, "run", "--service", "job:1", "--addr", FLOATING, "--",
+                    sys.executable, "-c", SERVER, stdin=subprocess.PIPE):
         expect(lab, "conf db job", "", "an address beside the first publishes its services")
         ip(host, f"addr del {FLOATING}/16 dev kith0")
         expect(lab, "", "conf db job", "they go with the address")

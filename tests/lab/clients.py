@@ -152,7 +152,7 @@ defaults
     timeout client 1s
     timeout server 1s
 frontend in
-    bind 127.0.0.1:80
+    bind 127.0.0.1:8001
     default_backend web
 """ + recipe("kith-dns.7", "HAProxy")))
 

@@ -18,6 +18,7 @@ import sys
 import time
 
 from lab import KITH, check, figures
+from networks.wiring import inside, isolate
 
 TIMES = int(os.environ.get("LAB_DELAYS", "30"))
 CRASHES = int(os.environ.get("LAB_CRASHES", "10"))
@@ -106,9 +107,12 @@ def finish(command):
 
 
 def in_a_session(host, service):
+    """The listener is open before kith run starts, so that the delay is kith's alone."""
     # pylint: disable=consider-using-with
-    return subprocess.Popen([KITH, "--socket", host.socket, "run", "--service", service + ":8080", "--",
-                             "sleep", "1000"], start_new_session=True, stderr=subprocess.DEVNULL)
+    with inside(host.namespace), socket.create_server(("", 8080), reuse_port=True) as listener:
+        return subprocess.Popen([KITH, "--socket", host.socket, "run", "--service", service + ":8080", "--",
+                                 "sleep", "1000"], start_new_session=True, stderr=subprocess.DEVNULL,
+                                pass_fds=[listener.fileno()])
 
 
 def with_a_check(host, service):
@@ -130,6 +134,7 @@ def registrations(lab):
 
 
 def sessions(lab):
+    isolate()  # for inside()
     repeat(lab, TIMES, "the application of a session killed", in_a_session, kill, "kith run")
 
 

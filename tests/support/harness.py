@@ -16,6 +16,7 @@ import contextlib
 import os
 import re
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -31,6 +32,7 @@ CRASHES = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.S
 _FAULTS = Path(tempfile.gettempdir(), f"kith-fault.{os.urandom(8).hex()}")
 _results = []
 _running = set()
+_listeners = {}
 
 
 # ---- TAP
@@ -112,6 +114,13 @@ def until(condition, within_s=PATIENCE_S, gap_s=0.01):
 
 
 # ---- processes
+
+
+def listen(port):
+    """Holds a listener until the exit, so that kith run does not wait for one. Returns the port."""
+    if port not in _listeners:  # at the address of listening.py
+        _listeners[port] = socket.create_server(("127.0.0.77", port), reuse_port=True)
+    return port
 
 
 def report_fault(text):

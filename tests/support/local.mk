@@ -54,7 +54,7 @@ CLEANFILES += %D%/crowd$(EXEEXT)
 tests_support_crowd_SOURCES = %D%/crowd.c %D%/crowd_silence.c %D%/crowd_silence.h
 tests_support_crowd_LDADD = libkith_daemon.la libkith_host.la libkith_files.la $(LDADD)
 
-EXTRA_DIST += %D%/example.sh %D%/faults.sh %D%/harness.py %D%/tap.sh %D%/timed.sh
+EXTRA_DIST += %D%/example.sh %D%/faults.sh %D%/harness.py %D%/listening.py %D%/tap.sh %D%/timed.sh
 # Links, so that a test finds the module however it is started.
 EXTRA_DIST += tests/cli/harness.py tests/compat/harness.py tests/daemon/harness.py tests/lab/harness.py \
 	tests/lint/harness.py tests/sweep/harness.py

@@ -326,7 +326,7 @@ ROWS = [
     Row("tag", WEB, "tag set --persist k=v", START, covers="tags"),
     Row("check", [*FOUNDED, START, "register web:80 --check-ttl 1h", "check web pass"],
         "check web fail", START),
-    Row("run", WEB, "run --service db:81 -- true", START, keeps_view=True),
+    Row("run", WEB, "run --service db -- true", START, keeps_view=True),
     Row("forget", PEER, "forget b", START, MEMBERS),
     Row("leave", WEB, leave("leave"), START, keeps_view=True),
     Row("leave-permanent", WEB, leave("leave --permanent --state a"), START),
