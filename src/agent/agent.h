@@ -7,6 +7,7 @@
 #include "agent/follow.h"
 #include "agent/pick.h"
 #include "agent/poller.h"
+#include "agent/services.h"
 #include "host/runtime.h"
 #include "host/tcp.h"
 #include "host/udp.h"
@@ -19,6 +20,7 @@ struct kith_agent {
 	struct kith_poller poller;
 	struct kith_agent_events events;
 	struct kith_pick_cache *picks;
+	struct kith_agent_services services;
 	pid_t pid; /* that opened it */
 	int end;   /* 0 while it is a member; then KITH_ESTATE or KITH_EREVOKED */
 

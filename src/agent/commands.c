@@ -60,7 +60,8 @@ int kith_agent_register(struct kith_agent *a, const struct kith_agent_service *s
 	if (kith_agent_is_inherited(a))
 		return KITH_ESTATE;
 	kith_poller_wake_at(&a->poller, 0);
-	return error != 0 ? error : kith_node_service_put(a->node, kith_clock_now(), &def);
+	return error != 0 ? error
+			  : kith_agent_services_put(&a->services, a->node, kith_clock_now(), &def);
 }
 
 int kith_agent_deregister(struct kith_agent *a, const char *id)
@@ -68,5 +69,6 @@ int kith_agent_deregister(struct kith_agent *a, const char *id)
 	if (kith_agent_is_inherited(a))
 		return KITH_ESTATE;
 	kith_poller_wake_at(&a->poller, 0);
-	return id == NULL ? KITH_EINVAL : kith_node_service_drop(a->node, kith_clock_now(), id);
+	return id == NULL ? KITH_EINVAL
+			  : kith_agent_services_drop(&a->services, a->node, kith_clock_now(), id);
 }

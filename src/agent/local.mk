@@ -18,6 +18,8 @@ libkith_agent_la_SOURCES = \
 	%D%/pick.h \
 	%D%/poller.c \
 	%D%/poller.h \
+	%D%/services.c \
+	%D%/services.h \
 	%D%/settings.c \
 	%D%/settings.h \
 	%D%/transport.c

@@ -234,6 +234,7 @@ static kith_us tick(struct kith_agent *a)
 	kith_us at;
 
 	kith_follow_tick(a, kith_clock_now());
+	at = kith_agent_services_tick(&a->services, a->node, kith_clock_now());
 	kith_runtime_tick(&a->runtime);
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
@@ -241,7 +242,7 @@ static kith_us tick(struct kith_agent *a)
 	kith_agent_events_picks(&a->events,
 				kith_pick_cache_follow(a->picks, a->node, kith_clock_now()));
 	kith_agent_events_readiness(&a->events, a->runtime.unready);
-	at = kith_us_min(kith_agent_transport_tick(a), a->follow.due);
+	at = kith_us_min(at, kith_us_min(kith_agent_transport_tick(a), a->follow.due));
 	kith_agent_events_messages(&a->events, a->node);
 	return kith_us_min(at, kith_runtime_end_turn(&a->runtime));
 }

@@ -18,6 +18,10 @@ tests_unit_host_test_host_advertise_LDADD = $(host_ldadd)
 tests_unit_host_test_host_advertise_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_seeds,--wrap=kith_node_members \
 	-Wl,--wrap=kith_node_mesh,--wrap=kith_seeder_find,--wrap=kith_seeder_has_literal
 
+unit_tests += %D%/host/test_host_bound
+tests_unit_host_test_host_bound_LDADD = $(host_ldadd)
+tests_unit_host_test_host_bound_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=send
+
 unit_tests += %D%/host/test_host_seeds
 tests_unit_host_test_host_seeds_LDADD = $(host_ldadd)
 tests_unit_host_test_host_seeds_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,--wrap=kith_node_mesh \

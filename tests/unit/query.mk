@@ -42,7 +42,8 @@ unit_tests += \
 	%D%/query/services/test_query_offers \
 	%D%/query/services/test_query_offers_check \
 	%D%/query/services/test_query_offers_keep \
-	%D%/query/services/test_query_offers_queue
+	%D%/query/services/test_query_offers_queue \
+	%D%/query/services/test_query_offers_sockets
 
 EXTRA_DIST += %D%/query/services/offers_fixture.h
 
@@ -69,6 +70,7 @@ tests_unit_query_services_test_query_offers_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_check_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_keep_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_queue_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_offers_sockets_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_ping_LDADD = $(query_ldadd)

@@ -50,14 +50,19 @@ static bool is_proc_usable(void)
 	       strtol(self, NULL, 10) == getpid();
 }
 
-unsigned kith_descendant_depth(pid_t pid)
+static unsigned depth_below(pid_t ancestor, pid_t pid)
 {
 	for (unsigned depth = 1; pid > 1 && depth <= DEPTH_MAX; depth++) {
 		pid = parent_of(pid);
-		if (pid == getpid())
+		if (pid == ancestor)
 			return is_proc_usable() ? depth : 0;
 	}
 	return 0;
+}
+
+unsigned kith_descendant_depth(pid_t pid)
+{
+	return depth_below(getpid(), pid);
 }
 
 /* A process loses its executable before its input, so a filter that is exiting still counts. */
@@ -95,4 +100,48 @@ void kith_descendants_find(struct kith_pids *set, bool omits_daemons)
 			kith_pids_add(set, pid);
 	}
 	closedir(processes);
+}
+
+static bool may_hold(pid_t pid, const char *wanted)
+{
+	char path[32], target[32];
+	const struct dirent *entry;
+	bool may = false;
+	DIR *files;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	files = opendir(path);
+	if (files == NULL)
+		return !is_exiting(pid);
+	while (!may && (entry = readdir(files)) != NULL) {
+		const ssize_t len = readlinkat(dirfd(files), entry->d_name, target, sizeof(target));
+
+		may = len < 0 ? errno == EACCES
+			      : (size_t)len == strlen(wanted) &&
+					memcmp(target, wanted, (size_t)len) == 0;
+	}
+	closedir(files);
+	return may;
+}
+
+bool kith_descendants_may_hold(pid_t ancestor, uint32_t socket_inode)
+{
+	DIR *processes = opendir("/proc");
+	bool may = false, has_any = false;
+	const struct dirent *entry;
+	char wanted[32];
+
+	if (processes == NULL)
+		return true;
+	snprintf(wanted, sizeof(wanted), "socket:[%lu]", (unsigned long)socket_inode);
+	while (!may && (entry = readdir(processes)) != NULL) {
+		const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if (depth_below(ancestor, pid) > 0) {
+			has_any = true;
+			may = may_hold(pid, wanted);
+		}
+	}
+	closedir(processes);
+	return may || !has_any;
 }

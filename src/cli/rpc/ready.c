@@ -120,26 +120,6 @@ bool kith_ready_is_open(struct kith_ready *r)
 	return false;
 }
 
-/* A datagram could disturb the program, and a trial bind its successor, so this asks the kernel. */
-bool kith_ready_has_udp(const struct kith_ready *r)
-{
-	static const char *const tables[] = {"/proc/net/udp", "/proc/net/udp6"};
-	char wanted[32], line[256];
-	bool is_bound = false;
-
-	snprintf(wanted, sizeof(wanted), ":%04X 00000000", (unsigned)r->port); /* and no peer */
-	for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++) {
-		FILE *f = fopen(tables[i], "re");
-
-		if (f == NULL)
-			continue;
-		while (!is_bound && fgets(line, sizeof(line), f) != NULL)
-			is_bound = strstr(line, wanted) != NULL;
-		(void)fclose(f);
-	}
-	return is_bound;
-}
-
 void kith_ready_report(struct kith_ready *r, const char *service)
 {
 	const int64_t waited_ms = kith_now_ms() - r->since_ms;

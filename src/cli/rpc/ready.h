@@ -21,8 +21,6 @@ void kith_ready_init(struct kith_ready *r, struct kith_cli *c, const struct kith
 		     uint16_t port);
 /* Tries each address for at most KITH_READY_PROBE_MS. */
 bool kith_ready_is_open(struct kith_ready *r);
-/* Returns true if a UDP socket is bound to the port, at any address. */
-bool kith_ready_has_udp(const struct kith_ready *r);
 /* Reports a long wait, at growing intervals. */
 void kith_ready_report(struct kith_ready *r, const char *service);
 

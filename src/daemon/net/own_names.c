@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/own_names.h"
 #include "base/addr.h"
-#include "host/sockaddr.h"
-#include <ifaddrs.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,52 +8,6 @@
 #include <sys/utsname.h>
 
 #define BLANKS " \t\r\n"
-
-static int compare_addrs(const void *a, const void *b)
-{
-	return kith_addr_cmp(a, b);
-}
-
-static void list_addrs(struct kith_own_addrs *own)
-{
-	struct ifaddrs *all = NULL;
-	size_t capacity = 1;
-
-	if (getifaddrs(&all) != 0)
-		return;
-	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
-		capacity++;
-	own->all = calloc(capacity, sizeof(*own->all));
-	for (const struct ifaddrs *i = all; i != NULL && own->all != NULL; i = i->ifa_next) {
-		const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
-		struct sockaddr_storage s = {0};
-
-		if (family != AF_INET && family != AF_INET6)
-			continue;
-		memcpy(&s, i->ifa_addr,
-		       family == AF_INET ? sizeof(struct sockaddr_in)
-					 : sizeof(struct sockaddr_in6));
-		own->all[own->count++] = kith_sockaddr_read(&s);
-	}
-	freeifaddrs(all);
-	if (own->all != NULL)
-		qsort(own->all, own->count, sizeof(*own->all), compare_addrs);
-}
-
-void kith_own_addrs_clear(struct kith_own_addrs *own)
-{
-	free(own->all);
-	*own = (struct kith_own_addrs){0};
-}
-
-static bool is_on_interface(struct kith_own_addrs *own, struct kith_addr addr)
-{
-	if (own->all == NULL)
-		list_addrs(own);
-	addr.port = 0;
-	return own->all != NULL &&
-	       bsearch(&addr, own->all, own->count, sizeof(addr), compare_addrs) != NULL;
-}
 
 /* Returns the rest of the name after `labels` and a dot, or NULL. */
 static const char *after(const char *name, const char *labels)
@@ -151,7 +102,7 @@ bool kith_is_own_name(void *names, const char *text)
 	struct kith_addr addr;
 
 	if (kith_addr_scan(text, 0, &addr) == 0)
-		return is_on_interface(own->addrs, addr);
+		return kith_own_addrs_has(own->addrs, addr);
 	return is_dns_name(own, text) || is_system_name(text);
 }
 

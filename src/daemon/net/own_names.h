@@ -4,18 +4,9 @@
 #define KITH_DAEMON_OWN_NAMES_H
 
 #include "daemon/config/conf.h"
+#include "host/own_addrs.h"
 #include <kith/kith.h>
 #include <stdio.h>
-
-/* The addresses of all interfaces. Listing thousands takes milliseconds, so the first test fills
- * this list and later tests share it. Starts zeroed. */
-struct kith_own_addrs {
-	struct kith_addr *all; /* owned; sorted */
-	size_t count;
-};
-
-/* Frees the list, so that the next test reads it again. */
-void kith_own_addrs_clear(struct kith_own_addrs *own);
 
 /* All borrowed. */
 struct kith_own_names {

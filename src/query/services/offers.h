@@ -75,8 +75,9 @@ enum kith_placement {
 struct kith_offers_network {
 	/* Adds a local address to the member record if it can. `a` has the service's port. */
 	enum kith_placement (*place)(void *ctx, const struct kith_addr *a);
-	/* Returns the family, 4 or 6, that has no socket on the port; 0 if both have one; -1 if neither. */
-	int (*missing_family)(void *ctx, uint16_t port, uint8_t former);
+	/* See kith_bound_find_at() in host/bound.h. */
+	enum kith_listening (*listening)(void *ctx, const struct kith_member *self, uint16_t port,
+					 enum kith_listening former);
 	void *ctx;
 };
 /* Without these functions, such a service is published at all advertised addresses. */

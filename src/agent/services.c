@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: ISC */
+#include "agent/services.h"
+#include "base/addr.h"
+#include <stdlib.h>
+#include <string.h>
+
+struct kith_agent_copy {
+	struct kith_agent_copy *next;
+	struct kith_service_def def; /* has an id, and points into `bytes` */
+	enum kith_listening listening;
+	uint8_t bytes[];
+};
+
+static size_t size_of(const char *text)
+{
+	return text != NULL ? strlen(text) + 1 : 0;
+}
+
+static const void *append(uint8_t **end, const void *value, size_t size)
+{
+	if (size == 0)
+		return NULL;
+	*end += size;
+	return memcpy(*end - size, value, size);
+}
+
+static struct kith_agent_copy *copy_of(const struct kith_service_def *def, const char *id)
+{
+	struct kith_agent_copy *c =
+		malloc(sizeof(*c) + size_of(def->name) + size_of(id) + size_of(def->note) +
+		       def->ports.len + def->tags.len + def->meta.len);
+	uint8_t *end;
+
+	if (c == NULL)
+		return NULL;
+	*c = (struct kith_agent_copy){.def = *def};
+	end = c->bytes;
+	c->def.name = append(&end, def->name, size_of(def->name));
+	c->def.id = append(&end, id, size_of(id));
+	c->def.note = append(&end, def->note, size_of(def->note));
+	c->def.addrs.p = NULL;
+	c->def.ports.p = append(&end, def->ports.p, def->ports.len);
+	c->def.tags.p = append(&end, def->tags.p, def->tags.len);
+	c->def.meta.p = append(&end, def->meta.p, def->meta.len);
+	return c;
+}
+
+/* Returns the link to the copy with this id, or the end of the list. */
+static struct kith_agent_copy **link_of(struct kith_agent_services *s, const char *id)
+{
+	struct kith_agent_copy **link = &s->first;
+
+	while (*link != NULL && strcmp((*link)->def.id, id) != 0)
+		link = &(*link)->next;
+	return link;
+}
+
+static void remove_at(struct kith_agent_copy **link)
+{
+	struct kith_agent_copy *c = *link;
+
+	if (c != NULL)
+		*link = c->next;
+	free(c);
+}
+
+static enum kith_listening find(struct kith_agent_services *s, const struct kith_node *node,
+				const struct kith_agent_copy *c)
+{
+	struct kith_member self;
+
+	kith_node_self(node, &self);
+	if (kith_addr_is_loopback(&self.addrs[0]))
+		return KITH_LISTENING_UNKNOWN;
+	return kith_bound_find_at(&s->bound, &self, c->def.port, c->listening);
+}
+
+static int publish(struct kith_node *node, kith_us now, struct kith_service_def def,
+		   enum kith_listening listening)
+{
+	int error;
+
+	if (listening != KITH_LISTENING_LOOPBACK)
+		return kith_node_service_put(node, now, &def);
+	def.health = KITH_SERVICE_CRITICAL;
+	if (!def.maintenance)
+		def.note = KITH_LISTENING_LOOPBACK_NOTE;
+	error = kith_node_service_put(node, now, &def);
+	def.note = NULL;
+	return error == KITH_ETOOBIG ? kith_node_service_put(node, now, &def) : error;
+}
+
+/* A program may update a service at any rate, so only a new port is looked up at once. */
+static int put_copy(struct kith_agent_services *s, struct kith_node *node, kith_us now,
+		    struct kith_agent_copy *c, const struct kith_agent_copy *old)
+{
+	if (old != NULL && old->def.port == c->def.port) {
+		c->listening = old->listening;
+	} else {
+		kith_bound_expire(&s->bound);
+		c->listening = find(s, node, c);
+		s->stirred_at = now;
+	}
+	s->due = kith_us_min(s->due, now + kith_listening_gap_us(now - s->stirred_at, true));
+	return publish(node, now, c->def, c->listening);
+}
+
+int kith_agent_services_put(struct kith_agent_services *s, struct kith_node *node, kith_us now,
+			    const struct kith_service_def *def)
+{
+	const char *id = def->id != NULL ? def->id : def->name;
+	struct kith_agent_copy *c = NULL, **old;
+	int error = kith_node_service_check(node, def, &(uint32_t){0});
+
+	if (error != 0)
+		return error;
+	old = link_of(s, id);
+	if (def->port == 0 || def->addrs.len > 0) {
+		error = kith_node_service_put(node, now, def);
+	} else {
+		c = copy_of(def, id);
+		error = c != NULL ? put_copy(s, node, now, c, *old) : KITH_ENOMEM;
+	}
+	if (error != 0) {
+		free(c);
+		return error;
+	}
+	remove_at(old);
+	if (c != NULL) {
+		c->next = s->first;
+		s->first = c;
+	}
+	return 0;
+}
+
+int kith_agent_services_drop(struct kith_agent_services *s, struct kith_node *node, kith_us now,
+			     const char *id)
+{
+	const int error = kith_node_service_drop(node, now, id);
+
+	if (error == 0 || error == KITH_ENOTFOUND)
+		remove_at(link_of(s, id));
+	return error;
+}
+
+kith_us kith_agent_services_tick(struct kith_agent_services *s, struct kith_node *node, kith_us now)
+{
+	bool is_urgent = false;
+
+	if (s->first == NULL)
+		return KITH_NEVER;
+	if (now < s->due)
+		return s->due;
+	kith_bound_expire(&s->bound);
+	for (struct kith_agent_copy *c = s->first; c != NULL; c = c->next) {
+		const enum kith_listening found = find(s, node, c);
+		const bool is_same = (found == KITH_LISTENING_LOOPBACK) ==
+				     (c->listening == KITH_LISTENING_LOOPBACK);
+
+		if (!is_same)
+			s->stirred_at = now;
+		if (is_same || publish(node, now, c->def, found) == 0)
+			c->listening = found;
+		is_urgent |= c->listening == KITH_LISTENING_LOOPBACK;
+	}
+	s->due = now + kith_listening_gap_us(now - s->stirred_at, is_urgent);
+	return s->due;
+}
+
+void kith_agent_services_free(struct kith_agent_services *s)
+{
+	while (s->first != NULL)
+		remove_at(&s->first);
+	kith_bound_free(&s->bound);
+}

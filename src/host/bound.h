@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * host/bound.h: the TCP and UDP sockets at which the programs of this network namespace listen.
+ *
+ * Each protocol is read on demand through sock_diag(7), which needs no privilege and skips the TCP
+ * connections. UDP can cost ten times as much, so it is read only if TCP leaves a question open.
+ */
+#ifndef KITH_HOST_BOUND_H
+#define KITH_HOST_BOUND_H
+
+#include "base/listening.h"
+#include "host/own_addrs.h"
+
+struct kith_member;
+
+enum kith_bound_protocol { KITH_BOUND_TCP, KITH_BOUND_UDP, KITH_BOUND_PROTOCOL_COUNT };
+
+struct kith_bound_socket {
+	struct kith_addr addr; /* a socket on [::] that serves IPv4 also appears at 0.0.0.0 */
+	uint32_t inode;
+	bool may_be_client; /* UDP at a port that the kernel gives to clients */
+};
+
+struct kith_bound_table {
+	struct kith_bound_socket *all; /* owned; sorted by port */
+	uint32_t count, room;
+	bool is_read;
+	bool is_refused; /* by the kernel or a sandbox, or memory ran out; the table is then empty */
+};
+
+/* Starts as all zeros. */
+struct kith_bound {
+	struct kith_bound_table tables[KITH_BOUND_PROTOCOL_COUNT];
+	struct kith_own_addrs own;
+};
+
+/* Makes the next question read the sockets again. */
+void kith_bound_expire(struct kith_bound *b);
+void kith_bound_free(struct kith_bound *b);
+/* The result is borrowed until kith_bound_expire(). */
+const struct kith_bound_table *kith_bound_table(struct kith_bound *b,
+						enum kith_bound_protocol protocol);
+/* Returns true if other hosts could reach a server at this socket. */
+bool kith_bound_is_server(const struct kith_bound_socket *s);
+/* Returns true if such a server is bound to exactly this address and port. */
+bool kith_bound_has(struct kith_bound *b, const struct kith_addr *a);
+/* Returns true if any UDP socket has the port. */
+bool kith_bound_has_udp(struct kith_bound *b, uint16_t port);
+/* Decides what listens on the port. UDP counts unless TCP confirms the family of `former`. */
+enum kith_listening kith_bound_find(struct kith_bound *b, uint16_t port,
+				    enum kith_listening former);
+/* The same for a service at the addresses of the local member. Loopback proves nothing if the member
+ * advertises loopback, or an address of another machine, from which a forwarder may lead there. */
+enum kith_listening kith_bound_find_at(struct kith_bound *b, const struct kith_member *self,
+				       uint16_t port, enum kith_listening former);
+
+#endif

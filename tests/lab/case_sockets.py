@@ -1,0 +1,270 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""No answer names a server whose sockets show that it cannot work, and no guess removes a server."""
+
+import contextlib
+import os
+import shlex
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from agents import SOURCE, build
+from datacenter import ip, start
+from lab import BOUND_S, KITH, Net, check, run, say, scene, until, wait_for
+from networks import answers
+from networks.wiring import inside, isolate
+
+LOOPBACK_NOTE = "it listens only on loopback"
+DEAD_NOTE = "nothing listens on its port"
+LOOKUPS = (answers.a_records, answers.srv_targets, answers.native_services, answers.native_pick,
+           answers.consul_health, answers.kith_pick)
+TCP, UDP = socket.SOCK_STREAM, socket.SOCK_DGRAM
+# Opens a socket for each line of its input, "ADDRESS PORT KIND".
+PROGRAM = """
+import socket, sys
+held = []
+for address, port, kind in map(str.split, sys.stdin):
+    held.append(socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, int(kind)))
+    held[-1].bind((address, int(port)))
+    if int(kind) == socket.SOCK_STREAM:
+        held[-1].listen()
+"""
+
+
+def isolated_net(count, seed):
+    isolate()  # for inside()
+    return Net(count, seed)
+
+
+def server(host, address, port, kind=TCP):
+    with inside(host.namespace):
+        held = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, kind)
+    held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    held.bind((address, port))
+    if kind == TCP:
+        held.listen()
+    return held
+
+
+def begin(lab, conf="", starts_host=True, **options):
+    viewer, host = lab.hosts
+    lab.admit(lab.hosts)
+    host.conf += ".own"
+    Path(host.conf).write_text(conf)
+    start(viewer)
+    if starts_host:
+        host.start(**options)
+        assert host.kith("wait", "ready", "--for", f"{BOUND_S}s")["ok"]
+    return viewer, host
+
+
+def register(host, *words):
+    answer = host.kith("register", *words)
+    assert answer["ok"], answer
+
+
+def listed(viewer):
+    return {s["id"]: s for s in viewer.kith("services", "--all").get("services", [])}
+
+
+def expect(viewer, claim, note="", **wanted):
+    """The keywords are ids with their health. Each critical one must have the note."""
+    def holds():
+        found = listed(viewer)
+        return all(name in found and found[name]["health"] == health
+                   and (health != "critical" or note in (found[name].get("note") or ""))
+                   for name, health in wanted.items())
+    if wait_for(holds, BOUND_S, claim) is None:
+        say(listed(viewer))
+
+
+def expect_answers(viewer, is_named):
+    wrong = [lookup.__name__ for lookup in LOOKUPS if bool(list(lookup(viewer))) != is_named]
+    check(f"{'every' if is_named else 'no'} lookup names web", not wrong, wrong)
+
+
+def http(host, method, path, body=""):
+    """Returns the status."""
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(host.socket + ".http")
+        connection.sendall(f"{method} {path} HTTP/1.0\r\nContent-Type: application/json\r\n"
+                           f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
+        return int(connection.makefile().readline().split()[1])
+
+
+def a_server_on_loopback(lab):
+    viewer, host = begin(lab, "[service.conf]\nport = 80\n")
+    with server(host, "127.0.0.1", 80), server(host, "::1", 81), server(host, "127.0.0.1", 82, UDP), \
+            server(host, "::ffff:127.0.0.1", 83):
+        register(host, "web:80", "--check-tcp", "80")
+        register(host, "six:81")
+        register(host, "udp:82")
+        register(host, "java:83", "--addr", "localhost")
+        assert http(host, "PUT", "/kith/v1/services/native", '{"name": "native", "port": 80}') == 200
+        assert http(host, "PUT", "/v1/agent/service/register", '{"Name": "consul", "Port": 80}') == 200
+        out = dict.fromkeys(["conf", "web", "six", "udp", "java", "native", "consul"], "critical")
+        expect(viewer, "it is critical, however it was registered", LOOPBACK_NOTE, **out)
+        until(lambda: host.kith("check", "web")["checks"][0]["health"] == "passing")
+        expect_answers(viewer, False)
+        check("Consul's agent route agrees", http(host, "GET", "/v1/agent/health/service/id/web") == 503)
+        host.stop()
+        start(host)
+        until(lambda: len(listed(host)) == len(out))
+        check("kithd knows that from its start",
+              {s["health"] for s in listed(host).values()} == {"critical"}, listed(host))
+        register(host, "forwarded:80", "--addr", host.address())
+        expect(viewer, "an explicit address is trusted", forwarded="passing")
+        with server(host, host.address(), 80), server(host, "0.0.0.0", 81, UDP):
+            expect(viewer, "a further socket makes it work", web="passing", conf="passing", six="passing")
+            expect_answers(viewer, True)
+    expect(viewer, "the reason ends with the socket", udp="passing")
+
+
+def a_program_with_libkith_client(lab):
+    viewer, host = begin(lab)
+    program = build(lab, "tests/api/registrant.c", "-lkith-client")
+    with server(host, "127.0.0.1", 80), \
+            host.spawn(program, env={**os.environ, "KITH_SOCKET": host.socket}, stdin=subprocess.PIPE,
+                       stdout=subprocess.DEVNULL, text=True) as process:
+        print("register 80", file=process.stdin, flush=True)
+        expect(viewer, "libkith-client's server on loopback is critical", LOOPBACK_NOTE, web="critical")
+        with server(host, host.address(), 80):
+            expect(viewer, "and returns", web="passing")
+
+
+def an_embedded_member(lab):
+    viewer, host = begin(lab, starts_host=False)
+    program = build(lab, "tests/lab/offering_member.c")
+    with server(host, "127.0.0.1", 80), open(host.log, "ab") as log:
+        host.process = host.spawn(program, host.state, host.address(), stdout=log, stderr=log)
+        expect(viewer, "an agent's server on loopback is critical, unless it has an address", LOOPBACK_NOTE,
+               web="critical", forwarded="passing", updated="critical")
+        expect_answers(viewer, False)
+        with server(host, host.address(), 80):
+            expect(viewer, "the program's own health returns", web="passing", updated="warning")
+            found = listed(viewer)
+            check("with its note and tags",
+                  (found["updated"]["note"], found["updated"]["tags"]) == ("slow", ["v2"]), found)
+            check("a withdrawn service stays away", "gone" not in found, found)
+        expect(viewer, "the agent notices a later change", LOOPBACK_NOTE, web="critical")
+
+
+def a_forwarder_in_front(lab):
+    _, host = begin(lab, "[network]\nadvertise = 192.0.2.9\n", starts_host=False)
+    start(host)
+    with server(host, "127.0.0.1", 80):
+        register(host, "web:80")
+        expect(host, "behind NAT, loopback proves nothing", web="passing")
+        ip(host, "addr add 192.0.2.9/32 dev kith0")
+        expect(host, "but it does once the address is the host's", LOOPBACK_NOTE, web="critical")
+
+
+def warning_services(**sections):
+    return "[checks]\nexec = yes\n" + "".join(
+        f"[service.{name}]\n{lines}\ncheck.exec = exit 1\ncheck.interval = 1s\n"
+        for name, lines in sections.items())
+
+
+def a_command_that_warns(lab):
+    host = lab.hosts[1]
+    conf = warning_services(web="port = 80", udp="port = 81", high="port = 51820", job="",
+                            forwarded=f"port = 82\naddress = {host.address()}")
+    with server(host, "0.0.0.0", 81, UDP), server(host, "0.0.0.0", 51820, UDP):
+        with server(host, "::", 80):
+            viewer, host = begin(lab, conf)
+            register(host, "beat:83", "--check-ttl", "1h")
+            host.kith("check", "beat", "warn")
+            others = dict.fromkeys(["udp", "high", "job", "forwarded", "beat"], "warning")
+            expect(viewer, "a running server only warns", web="warning", **others)
+            check("DNS names it", list(answers.a_records(viewer)))
+        expect(viewer, "a dead one is critical", DEAD_NOTE, web="critical", **others)
+        expect_answers(viewer, False)
+        with server(host, "0.0.0.0", 80):
+            expect(viewer, "and returns with its socket", web="warning")
+
+
+class Run:
+    """kith run with a program that opens sockets on request."""
+
+    def __init__(self, stack, host, service, *flags, prefix=(), **options):
+        self.host, self.name = host, service.split(":")[0]
+        self.log = Path(host.state + f".{self.name}.log")
+        with self.log.open("w") as log:
+            self.process = stack.enter_context(host.spawn(
+                *prefix, KITH, "-s", host.socket, "run", "--service", service, *flags, "--",
+                sys.executable, "-c", PROGRAM, stdin=subprocess.PIPE, stderr=log, text=True, **options))
+
+    def open(self, address, port, kind=TCP):
+        print(address, port, int(kind), file=self.process.stdin, flush=True)
+
+    def has_waited(self):
+        return "is not registered yet" in self.log.read_text()
+
+    def is_registered(self):
+        return "is registered on" in self.log.read_text()
+
+
+def kith_run_waits_for_a_socket(lab):
+    viewer, host = begin(lab)
+    with contextlib.ExitStack() as stack:
+        began_s = time.monotonic()
+        never = Run(stack, host, "never:79")
+        late = [Run(stack, host, "web:80"), Run(stack, host, "six:81"), Run(stack, host, "udp:82"),
+                Run(stack, host, "high:51820"), Run(stack, host, "inner:18080"),
+                Run(stack, host, "own:84", "--addr", host.address()), Run(stack, host, "hidden:85")]
+        late[0].open("127.0.0.1", 9090)
+        wait_for(lambda: all(program.has_waited() for program in [never, *late]), BOUND_S,
+                 "kith run says that it waits")
+        check("nothing is registered, even with another port on loopback", not listed(host), listed(host))
+        expect_answers(viewer, False)
+        for program, where in zip(late, [("0.0.0.0", 80), ("::", 81), ("0.0.0.0", 82, UDP),
+                                         ("0.0.0.0", 51820, UDP), ("0.0.0.0", 8080),
+                                         (host.address(), 84), ("127.0.0.1", 85)]):
+            assert not program.is_registered(), program.name
+            program.open(*where)
+            until(program.is_registered)
+        check("each socket ends the wait of its own program alone", not never.is_registered())
+        expect(viewer, "they are published", LOOPBACK_NOTE, hidden="critical",
+               **{program.name: "passing" for program in late[:-1]})
+        expect_answers(viewer, True)
+        expect(viewer, "a program that never listens is published too", never="passing")
+        check("after 30 seconds", time.monotonic() - began_s >= 30)
+
+
+def kith_run_does_not_wait(lab):
+    _, host = begin(lab)
+    activation = ["sh", "-c", 'LISTEN_PID=$$ LISTEN_FDS=0 exec "$@"', "sh"]
+    with contextlib.ExitStack() as stack, server(host, "0.0.0.0", 80):
+        programs = [Run(stack, host, "held:80"), Run(stack, host, "worker"),
+                    Run(stack, host, "checked:81", "--check-ttl", "1h"),
+                    Run(stack, host, "named:82", "--addr", host.name),
+                    Run(stack, host, "activated:83", prefix=activation)]
+        far = Run(stack, host, "far:84", "--addr", "192.0.2.7")
+        for program in programs:
+            until(lambda: program.is_registered() or program.has_waited())
+            check(f"{program.name} is registered at once", not program.has_waited())
+        far.process.wait(BOUND_S)
+        check("another host's address is refused at once", not far.has_waited(), far.log.read_text())
+
+
+def a_sandbox_that_refuses_the_listing(lab):
+    shim = Path(lab.directory.name, "no_sock_diag.so")
+    subprocess.run([*shlex.split(os.environ.get("CC") or "cc"), "-shared", "-fPIC", "-o", shim,
+                    SOURCE / "tests/lab/no_sock_diag.c"], check=True)
+    environment = {"LD_PRELOAD": str(shim)}
+    with contextlib.ExitStack() as stack, server(lab.hosts[1], "127.0.0.1", 81):
+        viewer, host = begin(lab, warning_services(dead="port = 80"), environment=environment)
+        register(host, "hidden:81")
+        program = Run(stack, host, "early:82", env={**os.environ, **environment})
+        expect(viewer, "without a listing, every service stays", dead="warning", hidden="passing",
+               early="passing")
+        check("and kith run does not wait", not program.has_waited())
+
+
+run(*(scene([story], hosts=2, cluster=False, network=isolated_net) for story in (
+    a_server_on_loopback, a_program_with_libkith_client, an_embedded_member, a_forwarder_in_front,
+    a_command_that_warns, kith_run_waits_for_a_socket, kith_run_does_not_wait,
+    a_sandbox_that_refuses_the_listing)))

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: ISC */
+/* The listing of sockets, also where the kernel refuses it. tests/lab/case_sockets.py has the
+ * addresses besides loopback. */
+#include "host/bound.h"
+#include "base/addr.h"
+#include "host/sockaddr.h"
+#include <linux/netlink.h>
+#include <kith/kith.h>
+#include <linux/inet_diag.h>
+#include <netinet/in.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+static struct kith_bound bound;
+static int absent_protocol; /* sock_diag has no module for it; 0: none */
+
+ssize_t __real_send(int fd, const void *bytes, size_t len, int flags);
+ssize_t __wrap_send(int fd, const void *bytes, size_t len, int flags);
+
+/* Asks for a protocol that no kernel has, so that the refusal is the kernel's own. */
+ssize_t __wrap_send(int fd, const void *bytes, size_t len, int flags)
+{
+	enum { EXPERIMENTAL_PROTOCOL = 253 };
+	struct {
+		struct nlmsghdr head;
+		struct inet_diag_req_v2 body;
+	} request;
+
+	assert_int_equal(len, sizeof(request));
+	memcpy(&request, bytes, len);
+	if (request.body.sdiag_protocol == absent_protocol)
+		request.body.sdiag_protocol = EXPERIMENTAL_PROTOCOL;
+	return __real_send(fd, &request, len, flags);
+}
+
+/* Opens a socket on loopback, at a port below those of clients that nothing else has. */
+static int open_server(int type, uint16_t *port)
+{
+	struct kith_addr a = {.family = 4, .ip = {127, 0, 0, 1}};
+	const int fd = socket(AF_INET, type, 0);
+	struct sockaddr_storage s;
+
+	for (a.port = 24000; a.port < 25000; a.port++) {
+		const socklen_t len = kith_sockaddr_write(&a, &s);
+
+		if (kith_bound_find(&bound, a.port, KITH_LISTENING_UNKNOWN) ==
+			    KITH_LISTENING_NONE &&
+		    bind(fd, (const struct sockaddr *)&s, len) == 0)
+			break;
+	}
+	assert_true(a.port < 25000 && (type == SOCK_DGRAM || listen(fd, 1) == 0));
+	*port = a.port;
+	return fd;
+}
+
+static enum kith_listening find(uint16_t port)
+{
+	kith_bound_expire(&bound);
+	return kith_bound_find(&bound, port, KITH_LISTENING_UNKNOWN);
+}
+
+static void both_protocols_count(void **state)
+{
+	static const int types[] = {SOCK_STREAM, SOCK_DGRAM};
+	uint16_t port;
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		const int fd = open_server(types[i], &port);
+
+		assert_int_equal(find(port), KITH_LISTENING_LOOPBACK);
+		assert_int_equal(kith_bound_has_udp(&bound, port), types[i] == SOCK_DGRAM);
+		close(fd);
+		assert_int_equal(find(port), KITH_LISTENING_NONE);
+	}
+}
+
+static void loopback_proves_nothing_on_loopback_or_behind_nat(void **state)
+{
+	static const char *const advertised[] = {"127.0.0.1", "::1", "203.0.113.254"};
+	struct kith_member self = {.addr_count = 1};
+	uint16_t port;
+	const int fd = open_server(SOCK_STREAM, &port);
+
+	(void)state;
+	assert_int_equal(find(port), KITH_LISTENING_LOOPBACK);
+	for (size_t i = 0; i < sizeof(advertised) / sizeof(*advertised); i++) {
+		assert_int_equal(kith_addr_scan(advertised[i], 5484, &self.addrs[0]), 0);
+		assert_int_equal(kith_bound_find_at(&bound, &self, port, KITH_LISTENING_UNKNOWN),
+				 KITH_LISTENING_UNKNOWN);
+	}
+	close(fd);
+}
+
+static void a_refusal_is_no_empty_list(void **state)
+{
+	uint16_t port;
+	const int fd = open_server(SOCK_STREAM, &port);
+
+	(void)state;
+	absent_protocol = IPPROTO_TCP;
+	assert_int_equal(find(port), KITH_LISTENING_UNKNOWN);
+	close(fd);
+	assert_int_equal(find(port), KITH_LISTENING_UNKNOWN);
+}
+
+static void proc_stands_in_for_udp(void **state)
+{
+	uint16_t port;
+	const int fd = open_server(SOCK_DGRAM, &port);
+
+	(void)state;
+	absent_protocol = IPPROTO_UDP;
+	assert_int_equal(find(port), KITH_LISTENING_LOOPBACK);
+	assert_true(kith_bound_has_udp(&bound, port));
+	close(fd);
+	assert_int_equal(find(port), KITH_LISTENING_NONE);
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	absent_protocol = 0;
+	kith_bound_free(&bound);
+	return 0;
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_teardown(both_protocols_count, tear_down),
+		cmocka_unit_test_teardown(loopback_proves_nothing_on_loopback_or_behind_nat,
+					  tear_down),
+		cmocka_unit_test_teardown(a_refusal_is_no_empty_list, tear_down),
+		cmocka_unit_test_teardown(proc_stands_in_for_udp, tear_down),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
