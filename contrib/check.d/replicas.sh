@@ -48,7 +48,7 @@ start_published() {
 	gossip=1548${name#web-} outer=1808${name#web-}
 	ports="-p $gossip:5484/udp -p $gossip:5484 -p $outer:8080 -e KITHD_NETWORK_ADVERTISE=192.0.2.1:$gossip"
 	options=$(sed -n "s/.*: \(--service web:\)18080\(.*\)\.$/\1$outer\2/p" "$page")
-	commands 'IN ONE CONTAINER' | sed "s|run -d|& $ports|; s/--service web:8080 --ready-tcp/$options/" | follow
+	commands 'IN ONE CONTAINER' | sed "s|run -d|& $ports|; s/--service web:8080/$options/" | follow
 }
 stop_published() { stop_inside; }
 
