@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len);
 
 enum { NAMESAKES = 3 };
 
-/* Only the file's writer reads the clock. The real one would link the core beside the fake node. */
+/* Only the file's writer and the log read the clocks. The real ones would link the core beside the fake node. */
 kith_us kith_clock_now(void)
 {
 	abort();
@@ -30,7 +30,7 @@ kith_us kith_clock_now(void)
 
 int64_t kith_clock_unix_ms(void)
 {
-	return kith_clock_now() / KITH_MS;
+	return 0;
 }
 
 static void restore(const char *name, const char *head, const void *bytes, size_t len)

@@ -55,7 +55,7 @@ def printed(output, label):
 def admit(laptop, box, command):
     """A file stands for the pipe through ssh."""
     here, there = command.split(" | ssh box kith ")
-    laptop.run(f"umask 077; {here} >../pipe")
+    laptop.run(f"{here} >../pipe")
     daemon = box.spawn(f"{KITH} {there} <../pipe")
     box.run(f"{KITH} wait 'service web>=1'")
     return daemon
@@ -75,7 +75,6 @@ def follow(lab, laptop, box):
     check("DNS has the service", laptop.run(lookup).split()[-1] == lab.hosts[0].address())
     other = admit(laptop, box, admission)
     check("and so has the second machine", box.run(lookup) == laptop.run(lookup))
-    laptop.run(printed(created, "Once kithd runs"))
 
     rejoin = printed(box.run("kith leave"), "To rejoin")
     check("a member leaves", other.wait(PATIENCE_S) == 0)

@@ -417,6 +417,18 @@ static void the_same_targets_get_additional_records(void **state)
 	free(first);
 }
 
+static void a_hub_has_one_address_of_a_family(void **state)
+{
+	(void)state;
+	w.n1->addrs[1] = w.n1->addrs[0];
+	w.n1->addrs[1].ip[2] = 9;
+	w.n1->addr_count = 2;
+	assert_non_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 10.0.9."));
+	w.node->are_peers_hubs = true;
+	assert_non_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 10.0.0."));
+	assert_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 10.0.9."));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -436,6 +448,7 @@ int main(void)
 		TEST(answers_are_cut_at_the_byte),
 		TEST(a_cut_srv_answer_is_stable_for_a_client),
 		TEST(duplicates_leave_an_answer_whole_and_shuffled),
+		TEST(a_hub_has_one_address_of_a_family),
 		TEST(the_same_targets_get_additional_records),
 	};
 
