@@ -22,7 +22,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len);
 
 enum { NAMESAKES = 3 };
 
-/* Only the file's writer and the log read the clocks. The real ones would link the core beside the fake node. */
+/* Only the file's writer and the log read the clocks. The real ones would link the core
+ * beside the fake node. */
 kith_us kith_clock_now(void)
 {
 	abort();
