@@ -390,6 +390,34 @@ static void one_lost_series_does_not_cost_a_member_its_address(void **state)
 	cluster_free(&c);
 }
 
+/* A branch probes its only neighbour in every period, at a phase that its place on the ring sets.
+ * The hub carries those probes, and at no phase may they displace the rounds that test the direct
+ * path. It takes one period to doubt that path, and four rounds to close it. */
+static void two_branches_close_their_lost_path_at_any_phase(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= 40; seed++) {
+		struct cluster_opts o;
+		struct cluster *c;
+
+		cluster_opts_init(&o, cluster_seed(seed));
+		o.is_mesh_partial = true;
+		c = cluster_new(5, &o);
+		for (uint32_t i = 0; i < c->count; i++) {
+			c->nodes[i].seed_hosts = 1u << HUB;
+			if (i != HUB)
+				mesh_place(c, i, i == DESK ? LAPTOP : i);
+		}
+		mesh_settle(c);
+		assert_int_equal(mesh_reach(c, LAPTOP, DESK), KITH_REACH_DIRECT);
+		cluster_cut(c, LAPTOP, DESK);
+		cluster_run(c, 5 * S);
+		assert_int_equal(mesh_reach(c, LAPTOP, DESK), KITH_REACH_RELAYED);
+		assert_int_equal(mesh_reach(c, DESK, LAPTOP), KITH_REACH_RELAYED);
+		cluster_free(&c);
+	}
+}
+
 /* Closes the laptop's paths to the first servers, and opens them once the laptop has noticed. */
 static void lose_paths(struct cluster *c, uint32_t laptop, uint32_t servers)
 {
@@ -459,6 +487,7 @@ int main(void)
 			a_lost_address_is_retried_although_only_another_family_has_answered),
 		cmocka_unit_test(a_fourth_greeting_follows_three_lost_ones),
 		cmocka_unit_test(one_lost_series_does_not_cost_a_member_its_address),
+		cmocka_unit_test(two_branches_close_their_lost_path_at_any_phase),
 		cmocka_unit_test(a_lost_path_is_retried_before_those_that_never_worked),
 		cmocka_unit_test(lost_paths_return_together),
 		cmocka_unit_test(members_that_start_together_retry_different_addresses),

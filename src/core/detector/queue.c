@@ -33,10 +33,20 @@ static bool is_waiting(const struct kith_peer *p)
 	return p->ledger != NULL && kith_list_has(&p->ledger->queued);
 }
 
+/* A round that relays may answer does not test the direct path. The rounds of a suspect come
+ * first all the same, because they decide whether any path works. */
+static bool is_running(const struct kith_node *n, const struct kith_peer *p,
+		       const struct kith_round_rule *rule)
+{
+	if (rule == &kith_round_rules[KITH_CAUSE_DIRECT] && p->status == KITH_STATUS_ALIVE)
+		return kith_rounds_has(n, p, rule->kind);
+	return kith_rounds_of(n, p, rule->kind) != NULL;
+}
+
 static bool is_needed(const struct kith_node *n, const struct kith_peer *p,
 		      const struct kith_round_rule *rule)
 {
-	if (n->own->is_over || kith_rounds_of(n, p, rule->kind) != NULL)
+	if (n->own->is_over || is_running(n, p, rule))
 		return false;
 	if (rule->need == KITH_NEEDS_CASE)
 		return kith_peer_case(p) != NULL && kith_peer_is_up(p);

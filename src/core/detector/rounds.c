@@ -59,6 +59,18 @@ struct kith_round *kith_rounds_of(const struct kith_node *n, const struct kith_p
 	return NULL;
 }
 
+bool kith_rounds_has(const struct kith_node *n, const struct kith_peer *p,
+		     enum kith_round_kind kind)
+{
+	for (uint32_t i = 0; i < n->probes->round_count; i++) {
+		const struct kith_round *r = n->probes->rounds[i];
+
+		if (r->in_use && r->target == p && r->kind == kind)
+			return true;
+	}
+	return false;
+}
+
 struct kith_round *kith_rounds_find(struct kith_node *n, const struct kith_peer *target,
 				    uint32_t seq)
 {

@@ -70,6 +70,10 @@ struct kith_probes {
 KITH_MUST_USE bool kith_probes_init(struct kith_node *n);
 void kith_probes_fini(struct kith_node *n);
 
+/* Returns whether a round of p runs that has exactly this kind. */
+bool kith_rounds_has(const struct kith_node *n, const struct kith_peer *p,
+		     enum kith_round_kind kind);
+
 /* Each returns NULL if there is no such round. */
 
 /* Returns a round that is not running, and makes one if needed. */
