@@ -113,6 +113,14 @@ check "three completions and a valid example are installed" on a 'cd /usr/share
 need "kith init and systemctl start give a member" on a '
 	kith init prod; systemctl start kithd; kith wait "members>=1"; kith status
 	kith admit b >b.join; kith ticket >ticket'
+check "only root and kithd can read the new kith.conf" on a '
+	test "$(stat -c "%U:%G %a" /etc/kith/kith.conf)" = "root:kith 640"; not runuser -u nobody cat /etc/kith/kith.conf'
+check "kithd reads it at a reload and at a start" on a '
+	cp /etc/kith/kith.conf .; printf "[service.conf]\nport = 82\n" >>/etc/kith/kith.conf
+	systemctl reload kithd; kith wait "service conf==1"
+	cat kith.conf >/etc/kith/kith.conf; printf "[node]\ntag = read=start\n" >>/etc/kith/kith.conf
+	systemctl restart kithd; kith wait "members==1 where tag:read=start"
+	cat kith.conf >/etc/kith/kith.conf; systemctl reload kithd'
 cp "$work/a/root/b.join" "$work/b/root"
 need "b joins, and its daemon runs as user kith" on b '
 	kith join b.join; kithd >log 2>&1 &
@@ -294,6 +302,12 @@ check.exec = pidof systemd-journald
 check.exec = pgrep -f systemd-journald || exit 2
 [service.dead]
 check.exec = pgrep -f dead-server || exit 2
+[service.server]
+port = 8081
+check.exec = pgrep -f some-server
+check.interval = 1s
+[service.loopback]
+port = 8082
 [service.ionice]
 check.exec = ionice -c 3 true
 [service.home]
@@ -311,6 +325,10 @@ check.exec = touch /tmp/made && echo /tmp/made is empty, not found in /proc/self
 [service.other-right]
 check.exec = cat /etc/shadow
 CONF
+# No script of `on` may contain this server's name, because pgrep -f would find that shell.
+unit server.service '[Service]' User=nobody "ExecStart=/usr/bin/python3 -c \"import signal, socket; \\
+	s = [socket.create_server(a) for a in (('', 8081), ('127.0.0.1', 8082))]; signal.pause()\" some-server"
+on a 'systemctl start server'
 on a 'touch /home/ready /tmp/ready /dev/ready; chmod 777 /srv; systemctl restart kithd'
 for case in ionice:command-checks home:ProtectHome=no tmp:PrivateTmp=no \
 	device:PrivateDevices=no write:ReadWritePaths=; do
@@ -323,6 +341,15 @@ check "checks see /proc and other processes without a drop-in" until_true on a '
 	for name in proc process pattern; do kith --plain check $name | grep ^passing; done'
 check "so pgrep -f fails for a dead server, and no note is needed" until_true on a '
 	kith --plain check dead | grep ^critical; kith --json status >status; not grep check_blind status'
+check "a plain pgrep -f passes for a live server of another user" until_true on a '
+	test "$(ps -o user= -p $(systemctl show -P MainPID server))" = nobody
+	kith --plain check server | grep ^passing; kith wait "service server==1" --for 1s'
+check "kithd can list sockets, so a server on loopback alone is critical" until_true on a '
+	kith --plain services loopback --all | grep ^critical; kith services loopback --all | grep "only on loopback"'
+on a 'systemctl stop server; rm /etc/systemd/system/server.service'
+check "once the server is dead, that pgrep takes it out of the answers, without check_blind" until_true on a '
+	kith --plain services server --all | grep ^critical; kith wait "service server==0" --for 1s
+	kith --json status >status; not grep check_blind status'
 unit kithd.service.d/hidden.conf '[Service]' ProtectProc=invisible
 on a 'systemctl restart kithd'
 check "where /proc hides processes, a check names the cure" note_of process 'remove hidepid or ProtectProc='
@@ -431,6 +458,14 @@ check "purging leaves no file and no user" on a '
 check "but spares an authority file" on b '
 	kith leave; flock /var/lib/kith/lock true; touch /etc/kith/prod.authority; apt-get purge -y kithd
 	test "$(ls /etc/kith)" = prod.authority -a ! -e /var/lib/kith'
+
+# ---- kith init before the daemon's package
+
+check "the package gives kithd a kith.conf from before its user existed" on a "
+	$install ./kith_*.deb; kith init early; stat -c %U:%G:%a /etc/kith/kith.conf | grep -x root:root:640
+	$install $chosen; stat -c %U:%G:%a /etc/kith/kith.conf | grep -x root:kith:640
+	systemctl start kithd; kith wait 'members>=1'; systemctl reload kithd"
+need "the host is fresh again" on a 'apt-get purge -y "^kith" "^libkith" libnss-kith; test ! -e /etc/kith'
 
 # ---- the previous release, installed from source
 
