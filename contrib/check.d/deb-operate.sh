@@ -16,6 +16,7 @@
 
 release=${previous:?}
 version=$(sed -n 's/^AC_INIT(.kith., .\(.*\).)$/\1/p' "$top_srcdir/configure.ac")
+protocol=$(awk '$2 == "KITH_PROTOCOL_MAX" { print $3 }' "$top_srcdir/include/kith/kith.h")
 addresses='web-1:1 web-2:2 web-3:3 web-4:4 web-5:5 web-6:6 web-7:7 db-1:11 a:21 b:22 admin:99'
 first='web-1 web-2 web-3 web-4'
 
@@ -50,6 +51,12 @@ watch_lookups() {
 		>"$work/$1.lookups" 2>&1 &
 	echo $! >"$work/$1.watcher"
 	need "lookups run on $1" until_true test -e "$work/$1/root/watching"
+}
+
+# shows_upgraded COUNT: until a release raises the version, only the protocol tells this build from the previous one.
+shows_upgraded() {
+	on old-3 "for name in \$(kith --plain members version=$version | cut -f2); do kith --json why \$name; done >why
+		grep -oE '.protocol_max.: ?$protocol\\>' why | wc -l | grep -x $1"
 }
 
 # ---- fresh hosts
@@ -267,7 +274,7 @@ for here in $old; do
 	check "$here has the same packages, at $build" \
 		test "$(packages_of "$here")" = "$(echo "$before" | sed "s/=[^ ]*/=$build/g")"
 	upgraded=$((upgraded + 1))
-	check "kith members shows $upgraded upgraded" on old-3 "kith wait 'members==$upgraded where version=$version'"
+	check "old-3 shows $upgraded upgraded" until_true shows_upgraded $upgraded
 done
 check "a reissue restarts kithd under the lookups" on old-1 'for flag in --no-events --reset-scope; do
 	kith admit old-2 --ssh 192.0.2.32 --reissue $flag 2>log; grep "kithd restarted" log; done'
