@@ -71,11 +71,30 @@ static void after_a_power_cut_each_member_proves_only_itself(void **state)
 	cluster_free(&c);
 }
 
+static void a_member_that_restarted_long_ago_proves_the_snapshot(void **state)
+{
+	struct cluster *c = running(30);
+
+	(void)state;
+	for (uint32_t i = 0; i < c->count; i++)
+		cluster_power_off(c, i);
+	for (uint32_t i = 0; i < c->count; i++)
+		if (i != 1)
+			start(c, i);
+	cluster_run(c, 130 * S);
+	start(c, 1);
+	assert_true(kith_node_is_unproven(cluster_node(c, 1), NULL));
+	cluster_run(c, S);
+	assert_false(kith_node_is_unproven(cluster_node(c, 1), NULL));
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_member_that_kept_running_proves_the_snapshot),
 		cmocka_unit_test(after_a_power_cut_each_member_proves_only_itself),
+		cmocka_unit_test(a_member_that_restarted_long_ago_proves_the_snapshot),
 	};
 
 	return story_run(tests);

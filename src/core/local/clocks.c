@@ -238,6 +238,16 @@ void kith_clocks_hello(struct kith_node *n, const struct kith_mid *mid, uint32_t
 	heard(n, mid, (int64_t)kith_wall_unix_s(n) - (int64_t)unix_s);
 }
 
+kith_us kith_clocks_record_age_us(struct kith_node *n, const struct kith_mid *mid, uint32_t expires_s)
+{
+	const struct kith_clock_heard *h = find(n->clocks, mid);
+	const int64_t signed_s = (int64_t)expires_s - KITH_RECORD_LIFE_S;
+
+	if (h == NULL)
+		return 0;
+	return kith_us_max(0, ((int64_t)kith_wall_unix_s(n) - h->ahead_s - signed_s) * KITH_SECOND);
+}
+
 /* The others' clocks have not moved, so all is known at once of a host whose clock was set, perhaps
  * in several steps. */
 void kith_clocks_moved(struct kith_node *n, int64_t wall_by_ms, int64_t now_by_ms)

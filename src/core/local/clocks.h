@@ -44,6 +44,9 @@ struct kith_clocks {
 void kith_clocks_ack(struct kith_node *n, const struct kith_mid *mid, uint32_t clock);
 /* A member began a synchronisation: its unix seconds. */
 void kith_clocks_hello(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s);
+/* Returns how long ago a member signed a record with this expiry, by that member's own clock. Returns 0
+ * if that clock is unknown. */
+kith_us kith_clocks_record_age_us(struct kith_node *n, const struct kith_mid *mid, uint32_t expires_s);
 /* The time we sign by is so far from the others' that they may refuse what we sign. */
 bool kith_clocks_are_far(const struct kith_node *n);
 /* Returns whether that time is so far from the others' that this node refuses their records. */

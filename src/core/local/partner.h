@@ -40,7 +40,7 @@ struct kith_partners {
 	kith_us wait;          /* next back-off, when it failed */
 	kith_us gap;           /* between two that we start */
 	kith_us began, synced; /* the last that we started, and any; KITH_NEVER */
-	kith_us first_synced;  /* KITH_NEVER before the first */
+	kith_us partner_ran_since; /* the earliest time at which one was running; KITH_NEVER */
 	bool has_witness;      /* one was with a process that has run since before the snapshot */
 	kith_us backoff_until; /* of an overloaded node; 0 = not drawn yet */
 	kith_us differs_since; /* first ack with another root; KITH_NEVER: none is unexplained */

@@ -9,7 +9,7 @@
 #include "core/mesh/mesh.h"
 #include "core/node/node.h"
 
-/* Without a witness, the restarted members have found the dead ones this long after the first sync.
+/* Without a witness, a restarted sync peer has found the dead members once it has run this long.
  * The wait is shorter for a member behind a hub, which never answers this node itself. */
 static const kith_us judged_us = 120 * KITH_SECOND, judged_by_hub_us = 20 * KITH_SECOND;
 
@@ -27,7 +27,7 @@ bool kith_node_is_unproven(const struct kith_node *n, const struct kith_mid *mid
 
 	if (mid == NULL)
 		return n->kept->newest != 0 && !s->has_witness &&
-		       n->now < kith_us_add(s->first_synced, judged_us);
+		       n->now < kith_us_add(s->partner_ran_since, judged_us);
 	p = kith_peer_find(n, mid);
 	if (p == NULL || !p->is_recalled || !kith_peer_is_present(p))
 		return false;
@@ -35,7 +35,7 @@ bool kith_node_is_unproven(const struct kith_node *n, const struct kith_mid *mid
 		return true;
 	if (s->has_witness || p->is_reached || is_heard(n, p))
 		return false;
-	return n->now < kith_us_add(s->first_synced, kith_mesh_reach(n, p) == KITH_REACH_RELAYED
-							     ? judged_by_hub_us
-							     : judged_us);
+	return n->now < kith_us_add(s->partner_ran_since,
+				    kith_mesh_reach(n, p) == KITH_REACH_RELAYED ? judged_by_hub_us
+										: judged_us);
 }
