@@ -119,7 +119,9 @@ static bool are_same(const struct pairs *p, struct kith_bytes tags)
 	return count == p->count && found == count;
 }
 
-int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_value unset, bool *is_same)
+/* `until_reboot` stores the result, unless it is NULL. */
+static int change(struct kith_app *s, struct kith_value set, struct kith_value unset,
+		  struct kith_offers *until_reboot, bool *is_same)
 {
 	struct kith_member self;
 	struct pairs p;
@@ -130,7 +132,12 @@ int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_valu
 	*is_same = rc == 0 && are_same(&p, self.tags);
 	if (rc != 0 || *is_same)
 		return rc;
-	return advertise(&p, &s->host.alloc, s->host.node, s->t.now, s->host.offers);
+	return advertise(&p, &s->host.alloc, s->host.node, s->t.now, until_reboot);
+}
+
+int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_value unset, bool *is_same)
+{
+	return change(s, set, unset, s->host.offers, is_same);
 }
 
 int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset, bool *is_same)
@@ -143,8 +150,10 @@ int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_val
 	if (rc != 0)
 		return rc;
 	rc = pack(&p, &s->host.alloc, &buf);
+	/* Without other changes, the next start takes a tag that lost its override from node.tag. */
 	if (rc == 0)
-		rc = kith_tags_change(s, set, unset, is_same);
+		rc = change(s, set, unset,
+			    kith_offers_boot_tags(offers, &(struct kith_bytes){0}) ? offers : NULL, is_same);
 	*is_same = *is_same && are_same(&p, kith_offers_tags(offers));
 	if (rc == 0)
 		kith_offers_set_tags(offers, (struct kith_bytes){buf.p, p.count > 0 ? buf.len : 0});
