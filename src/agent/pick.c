@@ -183,9 +183,9 @@ const char *kith_pick_cache_follow(struct kith_pick_cache *cache, struct kith_no
 
 		if (is_keeping != cache->is_keeping) /* the program may have its own use for it */
 			kith_node_retain_failed(node, is_keeping);
-		cache->is_keeping = is_keeping;
-		if (d->alone.has_news)
+		if (d->alone.has_news || is_keeping != cache->is_keeping)
 			news = is_keeping ? "stale" : "current";
+		cache->is_keeping = is_keeping;
 		d->alone.has_news = false;
 	}
 	pthread_mutex_unlock(&cache->mutex);

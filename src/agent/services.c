@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "agent/services.h"
+#include "base/bytes.h"
 #include "base/addr.h"
 #include <stdlib.h>
 #include <string.h>
@@ -143,6 +144,17 @@ int kith_agent_services_drop(struct kith_agent_services *s, struct kith_node *no
 	return error;
 }
 
+/* The program may have dropped the service through the node itself. */
+static bool is_offered(const struct kith_node *node, const char *id)
+{
+	struct kith_service service;
+	struct kith_member self;
+
+	kith_node_self(node, &self);
+	return kith_node_services_queued(node, id) > 0 ||
+	       kith_node_service(node, &self.mid, kith_bytes_of(id), &service) == 0;
+}
+
 kith_us kith_agent_services_tick(struct kith_agent_services *s, struct kith_node *node, kith_us now)
 {
 	bool is_urgent = false;
@@ -159,7 +171,8 @@ kith_us kith_agent_services_tick(struct kith_agent_services *s, struct kith_node
 
 		if (!is_same)
 			s->stirred_at = now;
-		if (is_same || publish(node, now, c->def, found) == 0)
+		if (is_same || !is_offered(node, c->def.id) ||
+		    publish(node, now, c->def, found) == 0)
 			c->listening = found;
 		is_urgent |= c->listening == KITH_LISTENING_LOOPBACK;
 	}

@@ -148,7 +148,7 @@ def an_embedded_member(lab):
             found = listed(viewer)
             check("with its note and tags",
                   (found["updated"]["note"], found["updated"]["tags"]) == ("slow", ["v2"]), found)
-            check("a withdrawn service stays away", "gone" not in found, found)
+            check("a withdrawn service stays away", not {"gone", "dropped"} & set(found), found)
         expect(viewer, "the agent notices a later change", LOOPBACK_NOTE, web="critical")
 
 

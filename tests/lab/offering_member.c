@@ -8,6 +8,7 @@ static bool register_all(struct kith_agent *agent, const char *address)
 	const char *const addrs[] = {address, NULL}, *const tags[] = {"v2", NULL};
 	const struct kith_agent_service all[] = {
 		{.name = "gone", .port = 80},
+		{.name = "dropped", .port = 80},
 		{.name = "web", .port = 80},
 		{.name = "forwarded", .port = 80},
 		{.name = "forwarded", .port = 80, .addrs = addrs},
@@ -22,7 +23,8 @@ static bool register_all(struct kith_agent *agent, const char *address)
 	for (size_t i = 0; i < sizeof all / sizeof *all; i++)
 		if (kith_agent_register(agent, &all[i]) != 0)
 			return false;
-	return kith_agent_deregister(agent, "gone") == 0;
+	return kith_agent_deregister(agent, "gone") == 0 &&
+	       kith_node_service_drop(kith_agent_node(agent), kith_agent_now(), "dropped") == 0;
 }
 
 int main(int argc, char **argv)

@@ -213,6 +213,12 @@ static void picks_outlast_a_cut_however_rare_they_are(void **state)
 		assert_non_null(news);
 		assert_string_equal(news, "stale");
 		assert_true(w.node->retains_failed);
+		for (int i = 2; i <= 3; i++)
+			w.node->members[i].status = KITH_STATUS_ALIVE;
+		w.node->view.changes++;
+		news = kith_pick_cache_follow(agent.picks, w.node, w.t.now);
+		assert_non_null(news);
+		assert_string_equal(news, "current");
 		kith_pick_cache_free(&agent.picks);
 		rpc_world_fini(&w);
 	}
