@@ -3,6 +3,7 @@
 # awk [-v only='SCRIPT...'] -f expected.awk LIST RESULTS: copies the result lines of make check, and turns
 # each failure that LIST expects into an XFAIL. A line of LIST is "SCRIPT | CLAIM | REASON". Exits with 1
 # after any other failure, or if an expected one did not occur. `only` names the scripts of a partial run.
+# A failure need not occur if its reason begins with "Sometimes: ".
 
 function fail(line) {
 	print line
@@ -36,7 +37,7 @@ FILENAME == ARGV[1] {
 
 END {
 	for (key in reasons)
-		if (!(key in occurred))
+		if (!(key in occurred) && reasons[key] !~ /^Sometimes: /)
 			fail("XPASS: " key " - did not fail: remove it from " ARGV[1])
 	if (!has_passed)
 		fail("ERROR: no claim passed")

@@ -59,6 +59,8 @@ check "but not without a reason" fails expects 'a | b' 'FAIL: a 2 - b'
 check "nor beside another failure" fails expects 'a | b | why' 'FAIL: a 2 - b' 'FAIL: a 3 - c'
 check "nor if the script ends early" fails expects 'a | b | why' 'FAIL: a 2 - b' 'ERROR: a - missing test plan'
 check "an expected failure must occur" fails expects 'a | b | why' 'PASS: a 2 - b'
+check "unless its reason says so" expects 'a | b | Sometimes: why' 'PASS: a 2 - b'
+check "and then it still may" expects 'a | b | Sometimes: why' 'FAIL: a 2 - b'
 check "an unexplained exit status fails" fails expects '' 'ERROR: a - exited with status 1'
 
 check "none_exists accepts absent files" none_exists "$tmp/a" "$tmp/b"
