@@ -11,6 +11,7 @@ import resource
 import shutil
 import signal
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
 from harness import skip
@@ -364,8 +365,12 @@ def deferred_start():
         fcntl.flock(lock, fcntl.LOCK_EX)
         first.launch()
         fds = Path(f"/proc/{first.process.pid}/fd")
-        until(lambda: first.process.poll() is not None or
-              any(os.path.realpath(fd) == os.path.realpath(first.name) for fd in fds.iterdir()))
+
+        def is_at_gate():
+            with suppress(FileNotFoundError):  # kithd closes other descriptors meanwhile
+                return any(fd.samefile(first.name) for fd in fds.iterdir())
+
+        until(lambda: first.process.poll() is not None or is_at_gate())
     os.close(gate)
     first.await_start()
     check("kithd waits for a command that holds its start back", first.ask("status")["ok"])
