@@ -153,7 +153,8 @@ int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_val
 	/* Without other changes, the next start takes a tag that lost its override from node.tag. */
 	if (rc == 0)
 		rc = change(s, set, unset,
-			    kith_offers_boot_tags(offers, &(struct kith_bytes){0}) ? offers : NULL, is_same);
+			    kith_offers_boot_tags(offers, &(struct kith_bytes){0}) ? offers : NULL,
+			    is_same);
 	*is_same = *is_same && are_same(&p, kith_offers_tags(offers));
 	if (rc == 0)
 		kith_offers_set_tags(offers, (struct kith_bytes){buf.p, p.count > 0 ? buf.len : 0});
