@@ -77,7 +77,8 @@ def company(lab):
     for laptop in lab.laptops:
         kith("join", "-", "--state", laptop.state,
              input=kith("admit", laptop.name, "--absence", "sleep", "-a", lab.authority))
-    ticket = kith("ticket", "--ttl", "365d", "--name", "h*", "--absence", "failure", "-a", lab.authority)
+    ticket = kith("ticket", "--ttl", "365d", "--name", "h*", "--absence", "failure", "--queries",
+                  "-a", lab.authority)
     for box in lab.boxes:
         kith("join", "--ticket", "-", "--name", box.name, "--state", box.state, input=ticket)
     lab.start(lab.hosts)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* For LD_PRELOAD: refuses sock_diag(7), as a sandbox does. */
-#define _GNU_SOURCE
+#define _GNU_SOURCE 1
 #include <errno.h>
 #include <linux/netlink.h>
 #include <sys/socket.h>

@@ -125,8 +125,8 @@ static void a_key_has_one_text(void **state)
 	char text[KITH_KEY_TEXT_LEN + 1];
 
 	(void)state;
-	for (uint8_t i = 0; i < KITH_KEY_LEN; i++)
-		key[i] = i;
+	for (int i = 0; i < KITH_KEY_LEN; i++)
+		key[i] = (uint8_t)i;
 	kith_key_write(key, text);
 	assert_string_equal(text, key_text);
 	assert_int_equal(kith_key_read(text, back), 0);
