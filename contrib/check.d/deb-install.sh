@@ -114,7 +114,8 @@ need "kith init and systemctl start give a member" on a '
 	kith init prod; systemctl start kithd; kith wait "members>=1"; kith status
 	kith admit b >b.join; kith ticket >ticket'
 check "only root and kithd can read the new kith.conf" on a '
-	test "$(stat -c "%U:%G %a" /etc/kith/kith.conf)" = "root:kith 640"; not runuser -u nobody cat /etc/kith/kith.conf'
+	test "$(stat -c "%U:%G %a" /etc/kith/kith.conf)" = "root:kith 640"
+	not runuser -u nobody cat /etc/kith/kith.conf'
 check "kithd reads it at a reload and at a start" on a '
 	cp /etc/kith/kith.conf .; printf "[service.conf]\nport = 82\n" >>/etc/kith/kith.conf
 	systemctl reload kithd; kith wait "service conf==1"
