@@ -490,6 +490,22 @@ tests:
               summary: >-
                 2 instances of printer in branches of prod are critical:
                 on a hub, kith services --all health=critical names them
+  # Both hubs report a crash that is mended within minutes, and a later one that lasts.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x30'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x30'}
+      - {series: 'kith_branch_crashes{instance="a",service="till"}', values: '1x3 stale _x5 1x20'}
+      - {series: 'kith_branch_crashes{instance="b",service="till"}', values: '1x3 stale _x5 1x20'}
+    alert_rule_test:
+      - {alertname: KithBranchProgramCrashed, eval_time: 3m}
+      - {alertname: KithBranchProgramCrashed, eval_time: 14m}
+      - alertname: KithBranchProgramCrashed
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: till}
+            exp_annotations:
+              summary: "till has crashed on 1 hosts in branches of prod: kith members tag:kith-crashed names them"
   # A laptop and a server each run a service of their own, and then vanish.
   - interval: 1m
     input_series:

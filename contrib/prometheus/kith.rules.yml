@@ -192,6 +192,16 @@ groups:
             {{ $value }} instances of {{ $labels.service }} in branches of {{ $labels.cluster }} are critical:
             on a hub, kith services --all health=critical names them
 
+      - alert: KithBranchProgramCrashed
+        expr: >
+          max by (cluster, service) (kith_branch_crashes
+            * on (instance) group_left (cluster) instance:kith_node_info:unique) > 0
+        for: 5m
+        annotations:
+          summary: >-
+            {{ $labels.service }} has crashed on {{ $value }} hosts in branches of {{ $labels.cluster }}:
+            kith members tag:kith-crashed names them
+
       - record: service:kith_service_up:sum
         expr: >
           sum by (cluster, service) (kith_service_up

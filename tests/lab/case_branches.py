@@ -3,9 +3,10 @@
 """Laptops sleep and shops fail, and each host reports what matters to it."""
 
 import json
+import subprocess
 
 from branches import branches_scene, company, expect, sample, targets, wait_healthy
-from lab import BOUND_S, check, run, until, wait_for
+from lab import BOUND_S, KITH, check, run, until, wait_for
 
 
 def reverse_lookups(lab):
@@ -63,6 +64,55 @@ def failing_check(lab):
         each.kith("undrain", "printer")
         each.kith("check", "printer", "pass")
     wait_for(lambda: count("drained") is None and not checks("state/critical"), BOUND_S, "all that ends")
+
+
+def crashed_program(lab):
+    """A host names only its oldest crash, so any earlier end that counted as one would hide the last."""
+    def start(host, name):
+        program = host.spawn(KITH, "-q", "-s", host.socket, "run", "--service", name, "--", "sh", "-c",
+                             'trap "exit 3" TERM; while read -r line; do eval "$line"; done',
+                             stdin=subprocess.PIPE, text=True)
+        until(lambda: any(s["self"] for s in host.kith("services", name, "--all").get("services", [])))
+        return program
+
+    def end(program, command):
+        program.communicate(command + "\n", timeout=BOUND_S)
+        return program.returncode
+
+    def crashes():
+        return [line for line in hub.get("/metrics").splitlines() if line.startswith("kith_branch_crashes")]
+
+    def reported(name):
+        return [e["reason"] for e in box.kith("history", name)["history"] if e["event"] == "deregister"]
+
+    hub, box, laptop = lab.hubs[0], lab.boxes[0], lab.laptops[0]
+    end(start(laptop, "preview"), "exit 1")
+    end(start(box, "job"), "exit 0")
+    end(start(box, "ended"), "trap - TERM; kill $$")
+    stopped = start(box, "stopped")
+    stopped.terminate()
+    expect("a program fails during its stop", stopped.wait(BOUND_S), 3)
+    expect("the history calls none of these ends a crash",
+           [entry for name in ("job", "ended", "stopped") for entry in reported(name)], [])
+    drained = start(box, "drained")
+    box.kith("drain", "drained")
+    end(drained, "exit 1")
+    end(start(box, "restarted"), "exit 1")
+    successor = start(box, "restarted")
+    for each in box, lab.boxes[2]:
+        expect("kith run passes on the status of a crash", end(start(each, "till"), "kill -9 $$"), 137)
+    expect("the history has it", reported("till"), ["exit_status=137"])
+    wait_for(lambda: crashes() == ['kith_branch_crashes{service="till"} 2'], BOUND_S,
+             "a hub counts only the two crashes that last")
+    expect("and names their hosts", {m["name"] for m in hub.kith("members", "tag:kith-crashed")["members"]},
+           {box.name, lab.boxes[2].name})
+    end(successor, "exit 0")
+    end(start(box, "till"), "exit 0")
+    lab.boxes[2].kith("tag", "set", "k=v")
+    lab.boxes[2].stop()
+    lab.boxes[2].start()
+    wait_for(lambda: not crashes(), BOUND_S, "a new instance ends a crash, and so does a restart of kithd")
+    lab.wait_all(BOUND_S, "all are alive again")
 
 
 def night(lab):
@@ -150,4 +200,5 @@ def dead_hub(lab):
     expect("and stays a target", targets(survivor)[dead.name], "direct")
 
 
-run(branches_scene([company, reverse_lookups, failing_check, night, dead_box, carrier_outage, dead_hub]))
+run(branches_scene([company, reverse_lookups, failing_check, crashed_program, night, dead_box,
+                    carrier_outage, dead_hub]))

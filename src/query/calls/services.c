@@ -7,6 +7,7 @@
 #include "query/services/losses.h"
 #include "query/services/offers_queue.h"
 #include "query/services/owner.h"
+#include "query/state/crashes.h"
 
 #include <string.h>
 
@@ -497,7 +498,8 @@ void kith_services_deregister(struct kith_request *r)
 {
 	struct kith_offers *offers = r->s->host.offers;
 	struct done *done = begin(r);
-	const bool is_own = kith_arg_flag(r, "lasting");
+	const bool has_crashed = kith_arg_u64(r, "exit_status", 0) != 0;
+	const bool is_own = has_crashed || kith_arg_flag(r, "lasting");
 	const struct kith_definition *known = done != NULL ? find_own(r, is_own) : NULL;
 	int rc = 0;
 
@@ -512,6 +514,8 @@ void kith_services_deregister(struct kith_request *r)
 	*done = (struct done){.noun = "deregistered", .change = "removed"};
 	remember(done, known, is_own || is_own_session(r, known));
 	done->is_lasting = known->program.is_lasting && is_own_session(r, known);
+	if (has_crashed)
+		kith_crashes_add(r->s, known);
 	if (known != kith_offers_find(offers, done->id))
 		kith_offers_dequeue(offers, known, r->c);
 	else if (!kith_offers_hand_over(offers, r->t.now, done->id))

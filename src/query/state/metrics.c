@@ -6,6 +6,7 @@
 #include "directory/grade.h"
 #include "directory/signers.h"
 #include "query/codec/when.h"
+#include "query/state/crashes.h"
 #include "query/state/members.h"
 #include "query/state/problems.h"
 
@@ -54,6 +55,7 @@
 	X(members_absent, "failed members by the reason of their absence; failed and overdue are faults") \
 	X(services, "services of the whole cluster by state, as seen from here") \
 	X(branch_instances, "on a hub: drained, critical and warning instances that it cannot reach") \
+	X(branch_crashes, "on a hub: hosts that it cannot reach where the program of a service crashed") \
 	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
 	X(expiry_near, "1 if an expiry of this kind is near enough to need action") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
@@ -457,6 +459,18 @@ static void branch_instances(struct scrape *m, const char *name)
 		return;
 	for (struct kith_offer_range range = {0}; kith_directory_next_name(m->s->host.directory, &range);)
 		branch_instances_of(m, name, &range);
+}
+
+static void branch_crash(void *m, const char *service, uint32_t hosts)
+{
+	sample(m, "kith_branch_crashes", &(struct label){"service", kith_bytes_of(service)}, 1, hosts);
+}
+
+static void branch_crashes(struct scrape *m, const char *name)
+{
+	(void)name;
+	if (m->s->host.directory->is_hub)
+		kith_crashes_count(m->s, branch_crash, m);
 }
 
 static void service_up(struct scrape *m, const char *name)

@@ -162,6 +162,20 @@ int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_val
 	return rc;
 }
 
+int kith_tags_set_transient(struct kith_app *s, const char *key, const char *value)
+{
+	struct pairs p = {.count = 0};
+	struct kith_member self;
+	int rc;
+
+	kith_node_self(s->host.node, &self);
+	rc = set_all(&p, self.tags);
+	unset_one(&p, kith_bytes_of(key));
+	if (rc == 0 && value != NULL)
+		rc = set_one(&p, kith_bytes_of(key), kith_bytes_of(value));
+	return rc != 0 ? rc : advertise(&p, &s->host.alloc, s->host.node, s->t.now, NULL);
+}
+
 int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
 		    struct kith_bytes overrides)
 {
