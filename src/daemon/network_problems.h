@@ -8,7 +8,7 @@
 #include "daemon/runtime/log.h"
 #include "query/state/state.h"
 
-enum { KITH_NETWORK_PROBLEMS_CODES = 12 }; /* more than the poll can find */
+enum { KITH_NETWORK_PROBLEMS_CODES = 16 }; /* more than the poll can find */
 
 struct kith_network_problems {
 	struct {

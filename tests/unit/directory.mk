@@ -21,6 +21,8 @@ if HAVE_DNS
 if HAVE_HTTP
 unit_tests += %D%/directory/test_directory_alone
 tests_unit_directory_test_directory_alone_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/directory/test_directory_closed
+tests_unit_directory_test_directory_closed_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/directory/test_directory_families
 tests_unit_directory_test_directory_families_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/directory/test_directory_grade

@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: ISC */
+/* The tests of closed ports, against a network that is a table of results. Host 0 asks. */
+#include "base/rng.h"
+#include "base/time.h"
+#include "unit/directory/grade_fixture.h"
+
+enum { GOSSIP, SERVICE, SLOTS = 32, H1 = 1 << 1, H2 = 1 << 2, REMOTE = ALL & ~1 };
+#define RTT_US KITH_MS
+#define STEP_US (10 * KITH_MS)
+
+static struct kith_directory *const d = &w.rpc.directory;
+static enum kith_dial_result results[HOSTS][2];
+static unsigned tests[HOSTS][2];
+static uint16_t open_port; /* it accepts on every host */
+static kith_us rtt_us;
+static unsigned loss_percent;
+static bool has_descriptors;
+static struct kith_rng rng;
+static struct {
+	struct kith_closed_test test;
+	kith_us ends_at; /* 0: the slot is free */
+} running[SLOTS];
+
+static struct kith_member *member(int host)
+{
+	return &w.rpc.node->members[host];
+}
+
+static void set_results(unsigned hosts, enum kith_dial_result gossip, enum kith_dial_result service)
+{
+	for (int i = 0; i < HOSTS; i++) {
+		if ((hosts >> i & 1) == 0)
+			continue;
+		results[i][GOSSIP] = gossip;
+		results[i][SERVICE] = service;
+	}
+}
+
+static void drop_all(unsigned hosts)
+{
+	set_results(hosts, KITH_DIAL_SILENT, KITH_DIAL_SILENT);
+}
+
+static bool is_lost(void)
+{
+	return kith_rng_below(&rng, 100) < loss_percent;
+}
+
+/* Sends SYNs as Linux did before 6.5, after 0, 1, 3 and 7 s. Returns the test's duration. */
+static kith_us dial(struct kith_closed_test *t)
+{
+	const int kind = t->path.port != 0;
+	enum kith_dial_result result = KITH_DIAL_SILENT;
+
+	for (int i = 0; i < HOSTS; i++) {
+		if (memcmp(&member(i)->mid, &t->path.mid, sizeof(t->path.mid)) != 0)
+			continue;
+		tests[i][kind]++;
+		result = kind && t->path.port == open_port ? KITH_DIAL_ACCEPTED : results[i][kind];
+	}
+	for (kith_us at = 0; result != KITH_DIAL_SILENT && at + rtt_us <= t->timeout_us;
+	     at = 2 * at + KITH_SECOND) {
+		const bool is_syn_lost = is_lost();
+
+		if (is_syn_lost || is_lost())
+			continue;
+		t->path.results[t->path.to[1].family != 0] = result;
+		return at + rtt_us;
+	}
+	return t->timeout_us;
+}
+
+static void run_ms(int64_t length_ms)
+{
+	const kith_us end = w.rpc.t.now + length_ms * KITH_MS;
+
+	while (w.rpc.t.now < end) {
+		const kith_us now = w.rpc.t.now;
+		kith_us next = end;
+
+		for (int i = 0; i < SLOTS; i++) {
+			if (running[i].ends_at != 0 && running[i].ends_at <= now) {
+				kith_closed_conclude(d, &running[i].test, has_descriptors);
+				running[i].ends_at = 0;
+				next = now;
+			}
+			if (running[i].ends_at == 0 && kith_closed_next(d, now, &running[i].test))
+				running[i].ends_at = now + dial(&running[i].test);
+			next = kith_us_min(next, running[i].ends_at != 0
+							 ? running[i].ends_at
+							 : kith_closed_deadline(&d->closed));
+		}
+		http_run(&w, kith_us_max(next - now, STEP_US));
+	}
+	http_run(&w, STEP_US);
+}
+
+static void run_s(int length_s)
+{
+	run_ms(1000 * (int64_t)length_s);
+}
+
+static unsigned answer(void)
+{
+	const unsigned set = by_dns("web.service.kith");
+
+	http_run(&w, STEP_US);
+	return set;
+}
+
+static unsigned answer_after_s(int length_s)
+{
+	(void)answer();
+	run_s(length_s);
+	return answer();
+}
+
+static void set_rtt(kith_us real_us, kith_us measured_us)
+{
+	rtt_us = real_us;
+	for (int i = 0; i < HOSTS; i++)
+		member(i)->rtt = measured_us;
+}
+
+static void silence(unsigned hosts)
+{
+	for (int i = 0; i < HOSTS; i++)
+		member(i)->silent = (hosts >> i & 1) != 0;
+	settle();
+}
+
+static bool status_has(const char *text)
+{
+	http_is(&w, "GET /kith/v1/status", 200);
+	return strstr(w.text, text) != NULL;
+}
+
+static int set_up_closed(void **state)
+{
+	set_up(state);
+	kith_rng_init(&rng, (const uint8_t[16]){5});
+	memset(tests, 0, sizeof(tests));
+	memset(running, 0, sizeof(running));
+	loss_percent = open_port = 0;
+	has_descriptors = true;
+	set_rtt(RTT_US, RTT_US);
+	set_results(ALL, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
+	drop_all(H1);
+	kith_closed_configure(d, true);
+	return 0;
+}
+
+/* --- what is tested --- */
+
+static void a_sound_network_gets_one_connection_for_each_owner(void **state)
+{
+	(void)state;
+	set_results(ALL, KITH_DIAL_ACCEPTED, KITH_DIAL_SILENT);
+	set_results(H1, KITH_DIAL_REFUSED, KITH_DIAL_SILENT);
+	assert_int_equal(answer_after_s(1800), ALL);
+	for (int i = 0; i < HOSTS; i++) {
+		assert_int_equal(tests[i][GOSSIP], i > 0);
+		assert_int_equal(tests[i][SERVICE], 0);
+	}
+	assert_null(d->closed.queue);
+}
+
+static void only_a_lookup_starts_tests_and_they_end(void **state)
+{
+	(void)state;
+	(void)by_api("GET /kith/v1/services");
+	(void)by_usable_key();
+	run_s(60);
+	assert_int_equal(tests[1][GOSSIP], 0);
+	assert_int_equal(answer_after_s(10), ALL & ~H1);
+	run_s(2 * 3600 + 60);
+	assert_null(d->closed.queue);
+	assert_int_equal(by_usable_key(), ALL);
+}
+
+static void an_open_port_behind_a_silent_gossip_port_is_rarely_tested(void **state)
+{
+	(void)state;
+	set_results(H1, KITH_DIAL_SILENT, KITH_DIAL_ACCEPTED);
+	set_results(H2, KITH_DIAL_SILENT, KITH_DIAL_REFUSED);
+	assert_int_equal(answer_after_s(1500), ALL);
+	assert_int_equal(tests[1][SERVICE], 3);
+	assert_int_equal(tests[2][SERVICE], 3);
+	assert_int_equal(tests[1][GOSSIP], 4);
+	assert_false(status_has("port_closed"));
+}
+
+/* Two SYNs in 30 s stay below ufw limit. */
+static void a_silent_port_gets_a_short_test_every_30_s(void **state)
+{
+	struct kith_closed_test t;
+
+	(void)state;
+	(void)answer_after_s(10);
+	assert_int_equal(tests[1][SERVICE], 2);
+	run_s(300);
+	assert_int_equal(tests[1][SERVICE], 12);
+	assert_true(kith_closed_next(d, kith_closed_deadline(&d->closed), &t));
+	assert_in_range(t.timeout_us, KITH_SECOND, 2 * KITH_SECOND - 1);
+}
+
+static void hosts_that_are_down_or_elsewhere_get_no_test(void **state)
+{
+	(void)state;
+	drop_all(REMOTE);
+	w.rpc.node->relayed = H1;
+	member(2)->status = KITH_STATUS_FAILED;
+	web[3].maintenance = true;
+	web[4].addrs = bytes("\x91\xa8"
+			     "10.9.9.9");
+	web[5].port = 0;
+	settle();
+	(void)answer_after_s(60);
+	for (int i = 1; i <= 5; i++)
+		assert_int_equal(tests[i][GOSSIP] + tests[i][SERVICE], 0);
+}
+
+/* --- what is closed --- */
+
+static void a_closed_instance_leaves_after_8_s_and_is_explained(void **state)
+{
+	const uint64_t index = kith_directory_offers(d, bytes("web")).index;
+
+	(void)state;
+	assert_int_equal(answer_after_s(7), ALL);
+	assert_int_equal(answer_after_s(1), ALL & ~H1);
+	assert_in_range(kith_directory_offers(d, bytes("web")).index, index + 1, d->index);
+	assert_int_equal(by_api("GET /kith/v1/services?name=web"), ALL & ~H1);
+	assert_int_equal(by_consul("GET /v1/health/service/web?passing"), ALL & ~H1);
+	assert_int_equal(by_usable_key(), ALL & ~H1);
+	assert_int_equal(by_api("GET /kith/v1/services?all=true&filter=state%3Dclosed"), H1);
+	assert_non_null(strstr(w.text, "\"grade\":\"doubtful\",\"reason\":\"closed\""));
+	assert_int_equal(in_history, ALL & ~H1);
+	assert_non_null(strstr(last_reason, "port closed"));
+	assert_int_equal(d->states[KITH_OFFER_DOUBTFUL], 1);
+	assert_true(status_has("port 8001 of n1 get no reply"));
+}
+
+static void picks_and_waits_disregard_closed_ports(void **state)
+{
+	(void)state;
+	assert_int_equal(answer_after_s(10), ALL & ~H1);
+	assert_int_equal(by_pick(), ALL);
+	http_is(&w, "GET /kith/v1/services?name=web", 200);
+	assert_non_null(strstr(w.text, "\"steady_total\":7"));
+}
+
+static void either_port_brings_it_back_within_30_s(void **state)
+{
+	for (int kind = GOSSIP; kind <= SERVICE; kind++) {
+		tear_down(state);
+		set_up_closed(state);
+		assert_int_equal(answer_after_s(100), ALL & ~H1);
+		results[1][kind] = KITH_DIAL_REFUSED;
+		assert_int_equal(answer_after_s(30), ALL);
+		assert_int_equal(in_history, ALL);
+		assert_false(status_has("port_closed"));
+	}
+}
+
+static void a_service_on_udp_stays_unless_its_host_is_silent(void **state)
+{
+	unsigned witnesses = 0;
+
+	(void)state;
+	set_results(ALL & ~H1, KITH_DIAL_ACCEPTED, KITH_DIAL_REFUSED);
+	assert_int_equal(answer_after_s(3000), ALL);
+	for (int i = 0; i < HOSTS; i++)
+		witnesses += i != 1 ? tests[i][SERVICE] : 0;
+	assert_in_range(witnesses, HOSTS, 14);
+	silence(H1);
+	assert_int_equal(kith_offer_reason(kith_directory_offer(d, 1)), KITH_REASON_CLOSED);
+}
+
+static void a_later_witness_proves_tcp(void **state)
+{
+	(void)state;
+	set_results(ALL & ~H1, KITH_DIAL_ACCEPTED, KITH_DIAL_REFUSED);
+	results[4][SERVICE] = KITH_DIAL_ACCEPTED;
+	assert_int_equal(answer_after_s(10), ALL);
+	assert_int_equal(answer_after_s(60), ALL & ~H1);
+}
+
+static void one_open_named_port_keeps_the_instance(void **state)
+{
+	for (int is_open = 0; is_open <= 1; is_open++) {
+		tear_down(state);
+		set_up_closed(state);
+		web[1].ports = bytes("\x81\xa3"
+				     "api\x51");
+		open_port = is_open ? 0x51 : 0;
+		settle();
+		assert_int_equal(answer_after_s(20), is_open ? ALL : ALL & ~H1);
+	}
+}
+
+/* A server on 0.0.0.0 publishes the IPv4 address of its host. */
+static void both_families_must_be_silent(void **state)
+{
+	struct kith_closed_test t;
+
+	(void)state;
+	member(1)->addrs[1] = (struct kith_addr){.family = 6, .port = 5484, .ip = {0xfd}};
+	member(1)->addr_count = 2;
+	web[1].addrs = bytes("\x91\xa8"
+			     "10.0.0.2");
+	settle();
+	assert_int_equal(answer_after_s(10), ALL & ~H1);
+	assert_true(kith_closed_next(d, kith_closed_deadline(&d->closed), &t));
+	assert_int_equal(t.path.to[0].family, 4);
+	assert_int_equal(t.path.to[1].family, 6);
+	t.path.results[1] = KITH_DIAL_ACCEPTED;
+	kith_closed_conclude(d, &t, true);
+	settle();
+	assert_int_equal(answer(), ALL);
+}
+
+static void a_move_starts_anew(void **state)
+{
+	(void)state;
+	assert_int_equal(answer_after_s(10), ALL & ~H1);
+	drop_all(H2);
+	member(1)->addrs[0].ip[2] = member(2)->addrs[0].ip[2] = 9;
+	settle();
+	assert_int_equal(answer(), ALL);
+	assert_int_equal(answer_after_s(10), ALL & ~H1 & ~H2);
+	drop_all(REMOTE);
+	member(0)->addrs[0].ip[2] = 9;
+	settle();
+	assert_int_equal(answer_after_s(10), 1);
+}
+
+static void a_test_that_was_not_made_is_no_miss(void **state)
+{
+	(void)state;
+	has_descriptors = false;
+	drop_all(REMOTE);
+	silence(H1);
+	(void)answer_after_s(200);
+	assert_int_equal(kith_closed_summarize(d, NULL).count, 0);
+	has_descriptors = true;
+	assert_int_equal(answer_after_s(40), 1);
+}
+
+static void the_switch_ends_it_all(void **state)
+{
+	(void)state;
+	assert_int_equal(answer_after_s(10), ALL & ~H1);
+	kith_closed_configure(d, false);
+	settle();
+	assert_int_equal(answer_after_s(60), ALL);
+	assert_int_equal(tests[1][SERVICE], 2);
+	kith_closed_configure(d, true);
+	assert_int_equal(answer_after_s(10), ALL & ~H1);
+}
+
+/* --- answers --- */
+
+static void no_answer_becomes_empty(void **state)
+{
+	(void)state;
+	drop_all(REMOTE);
+	assert_int_equal(answer_after_s(10), 1); /* the floor would keep four */
+	assert_true(status_has("likewise for 5 more ports"));
+	assert_int_equal(by_dns("far.query.kith"), ZONE_B);
+	assert_int_equal(by_api("GET /kith/v1/services?name=web&filter=zone%3Db"), ZONE_B);
+	web[0].maintenance = true;
+	settle();
+	assert_int_equal(answer(), REMOTE);
+	assert_int_equal(by_usable_key(), REMOTE);
+	assert_int_equal(by_checks("GET /v1/health/service/web"), REMOTE);
+}
+
+static void a_silent_instance_does_not_count_as_preferred(void **state)
+{
+	(void)state;
+	web[0].maintenance = true;
+	drop_all(REMOTE & ~H2);
+	silence(H2);
+	assert_int_equal(answer_after_s(10), REMOTE & ~H2);
+}
+
+static void an_omission_brings_no_silent_instance_back(void **state)
+{
+	(void)state;
+	drop_all(0x0e);
+	silence(ZONE_B);
+	assert_int_equal(answer(), ALL & ~ZONE_B);
+	assert_int_equal(answer_after_s(10), 1);
+}
+
+/* --- bad networks and large ones --- */
+
+static void a_round_trip_of_2_s_closes_no_open_port(void **state)
+{
+	for (int is_measured = 0; is_measured <= 1; is_measured++) {
+		tear_down(state);
+		set_up_closed(state);
+		set_rtt(2 * KITH_SECOND, is_measured ? 2 * KITH_SECOND : -1);
+		set_results(H2, KITH_DIAL_SILENT, KITH_DIAL_ACCEPTED);
+		assert_int_equal(answer_after_s(21), ALL & ~H1);
+		assert_int_equal(tests[2][SERVICE], 1);
+		assert_int_equal(tests[3][GOSSIP], 1);
+		results[1][SERVICE] = KITH_DIAL_ACCEPTED;
+		assert_int_equal(answer_after_s(32), ALL);
+	}
+}
+
+/* Six ports for ten days are 8640 rounds. With two misses of two SYNs, 11 of those would fail. */
+static void loss_closes_no_open_port(void **state)
+{
+	const uint64_t index = d->last.services;
+
+	(void)state;
+	set_rtt(2 * KITH_SECOND, 2 * KITH_SECOND);
+	set_results(REMOTE, KITH_DIAL_SILENT, KITH_DIAL_ACCEPTED);
+	loss_percent = 10;
+	for (int hour = 0; hour < 240; hour++)
+		assert_int_equal(answer_after_s(3600), ALL);
+	assert_in_range(tests[1][SERVICE], 1400, 1480);
+	assert_int_equal(d->last.services, index);
+}
+
+static void a_port_that_has_replied_needs_three_misses(void **state)
+{
+	(void)state;
+	results[1][SERVICE] = KITH_DIAL_ACCEPTED;
+	(void)answer_after_s(10);
+	drop_all(H1);
+	assert_int_equal(answer_after_s(599), ALL);
+	assert_int_equal(answer_after_s(4), ALL & ~H1);
+	assert_int_equal(tests[1][SERVICE], 1 + 3);
+}
+
+static void hundreds_of_closed_ports_are_all_found(void **state)
+{
+	struct kith_node *n = w.rpc.node;
+	static char ids[FAKE_SERVICES][8];
+
+	(void)state;
+	while (n->service_count < FAKE_SERVICES) {
+		const uint32_t i = n->service_count;
+
+		(void)snprintf(ids[i], sizeof(ids[i]), "w%u", i);
+		fake_node_offer(n, member(HOSTS - 1), ids[i], (uint16_t)(9000 + i))->name =
+			bytes("web");
+	}
+	drop_all(1 << (HOSTS - 1));
+	settle();
+	(void)answer_after_s(60);
+	assert_int_equal(d->states[KITH_OFFER_DOUBTFUL], FAKE_SERVICES - HOSTS + 2);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_closed, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest all[] = {
+		TEST(a_sound_network_gets_one_connection_for_each_owner),
+		TEST(only_a_lookup_starts_tests_and_they_end),
+		TEST(an_open_port_behind_a_silent_gossip_port_is_rarely_tested),
+		TEST(a_silent_port_gets_a_short_test_every_30_s),
+		TEST(hosts_that_are_down_or_elsewhere_get_no_test),
+		TEST(a_closed_instance_leaves_after_8_s_and_is_explained),
+		TEST(picks_and_waits_disregard_closed_ports),
+		TEST(either_port_brings_it_back_within_30_s),
+		TEST(a_service_on_udp_stays_unless_its_host_is_silent),
+		TEST(a_later_witness_proves_tcp),
+		TEST(one_open_named_port_keeps_the_instance),
+		TEST(both_families_must_be_silent),
+		TEST(a_move_starts_anew),
+		TEST(a_test_that_was_not_made_is_no_miss),
+		TEST(the_switch_ends_it_all),
+		TEST(no_answer_becomes_empty),
+		TEST(a_silent_instance_does_not_count_as_preferred),
+		TEST(an_omission_brings_no_silent_instance_back),
+		TEST(a_round_trip_of_2_s_closes_no_open_port),
+		TEST(loss_closes_no_open_port),
+		TEST(a_port_that_has_replied_needs_three_misses),
+		TEST(hundreds_of_closed_ports_are_all_found),
+	};
+
+	return cmocka_run_group_tests(all, NULL, NULL);
+}
