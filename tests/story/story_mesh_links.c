@@ -310,6 +310,88 @@ static void the_first_answer_already_leads_with_the_address_that_works(void **st
 	cluster_free(&c);
 }
 
+static void advertise(struct cluster *c, const struct kith_addr *addrs, size_t count)
+{
+	assert_int_equal(kith_node_advertise(cluster_node(c, SERVER), cluster_clock(c, SERVER),
+					     addrs, count),
+			 0);
+	process_tick(&c->nodes[SERVER]);
+}
+
+/* Fails if the laptop would give out another address of the server than the one that works. */
+static void expect_the_working_lead(struct cluster *c, kith_us during_us)
+{
+	const struct kith_addr works = cluster_addr(c, SERVER);
+	const kith_us end = cluster_now(c) + during_us;
+
+	while (cluster_step(c, end)) {
+		const int lead = __builtin_ctz(~unanswered(c));
+
+		if (mesh_reach(c, LAPTOP, SERVER) == KITH_REACH_DIRECT)
+			assert_true(kith_addr_eq(
+				&mesh_peer(c, LAPTOP, SERVER)->record->body.addrs[lead], &works));
+	}
+	assert_int_equal(mesh_reach(c, LAPTOP, SERVER), KITH_REACH_DIRECT);
+	assert_int_equal(unanswered(c), 1 << 0);
+}
+
+/* The server puts a dead address first, as a further one or by another order. It does so at each
+ * moment of a greeting, so that its record also overtakes the ack. */
+static void a_new_record_gives_no_dead_address_the_lead(void **state)
+{
+	(void)state;
+	for (size_t count = 1; count <= 2; count++)
+		for (kith_us after_us = 0; after_us <= 3 * ONE_WAY; after_us += ONE_WAY / 2) {
+			struct cluster *c = mesh_running(1, 1, 1);
+			const struct kith_addr works = cluster_addr(c, SERVER);
+
+			advertise(c, (struct kith_addr[]){works, spare_ipv4}, count);
+			cluster_run(c, 2 * S);
+			process_tick(&c->nodes[LAPTOP]);
+			kith_mesh_greet_all(cluster_node(c, LAPTOP));
+			process_tick(&c->nodes[LAPTOP]);
+			cluster_run(c, after_us);
+			advertise(c, (struct kith_addr[]){spare_ipv4, works}, 2);
+			expect_the_working_lead(c, 25 * S);
+			cluster_free(&c);
+		}
+}
+
+static void an_address_that_moves_to_the_front_leads_with_its_first_answer(void **state)
+{
+	struct cluster *c = with_two_networks();
+	const struct kith_member_body *body = &mesh_peer(c, LAPTOP, SERVER)->record->body;
+	const struct kith_addr addrs[] = {body->addrs[1], body->addrs[0]};
+
+	(void)state;
+	advertise(c, addrs, 2);
+	cluster_wait(c, S, has_unanswered, &(unsigned){1 << 0}, "the former lead stays");
+	cluster_wait(c, AT_ONCE, has_unanswered, &(unsigned){0}, "until the new one answers");
+	cluster_free(&c);
+}
+
+static void a_new_address_gets_no_number_of_the_two_records_before(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, 1);
+	struct kith_addr addrs[] = {spare_ipv4, cluster_addr(c, SERVER)};
+	const struct kith_node *n = cluster_node(c, LAPTOP);
+	const struct kith_peer *p = mesh_peer(c, LAPTOP, SERVER);
+	uint32_t former[2] = {0};
+
+	(void)state;
+	for (int i = 0; i < 3 * KITH_GREETING_NUMBERS; i++) {
+		addrs[0].port++;
+		advertise(c, addrs, 2);
+		cluster_run(c, 5 * S);
+		assert_true(kith_addr_eq(&p->record->body.addrs[0], &addrs[0]));
+		assert_int_equal(kith_mesh_greeted_index(n, p, KITH_GREETING_NUMBER), 1);
+		assert_int_equal(kith_mesh_greeted_index(n, p, former[0]), 2);
+		assert_int_equal(kith_mesh_greeted_index(n, p, former[1]), 2);
+		former[i % 2] = kith_mesh_greeting_number(n, p, 0);
+	}
+	cluster_free(&c);
+}
+
 static void another_address_leads_only_after_a_whole_series(void **state)
 {
 	struct cluster *c = with_two_networks();
@@ -481,6 +563,9 @@ int main(void)
 		cmocka_unit_test(a_member_is_greeted_once_it_sends_from_its_address),
 		cmocka_unit_test(a_laptop_that_wakes_elsewhere_finds_its_failed_members_at_once),
 		cmocka_unit_test(the_first_answer_already_leads_with_the_address_that_works),
+		cmocka_unit_test(a_new_record_gives_no_dead_address_the_lead),
+		cmocka_unit_test(an_address_that_moves_to_the_front_leads_with_its_first_answer),
+		cmocka_unit_test(a_new_address_gets_no_number_of_the_two_records_before),
 		cmocka_unit_test(another_address_leads_only_after_a_whole_series),
 		cmocka_unit_test(the_lead_follows_a_network_that_fails_and_returns),
 		cmocka_unit_test(

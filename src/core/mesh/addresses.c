@@ -2,11 +2,15 @@
 /*
  * A member may advertise several addresses of one family, such as a private and a public one. The
  * first that answers a greeting leads in the answers, and those before it count as unanswered.
+ *
+ * An ack names the greeted address only by the number of its ping, and a new record can overtake
+ * that ack. An address therefore keeps its number for as long as the member advertises it.
  */
 #include "core/mesh/state.h"
 
 #include "base/addr.h"
 #include "core/members/flap.h"
+#include <string.h>
 
 static bool has(uint8_t set, int index)
 {
@@ -14,14 +18,19 @@ static bool has(uint8_t set, int index)
 }
 
 /* Returns the set of the addresses before this one, in its family. */
-static uint8_t earlier_than(const struct kith_peer *p, int index)
+static uint8_t earlier_in(const struct kith_member_body *body, int index)
 {
-	const struct kith_addr *addrs = p->record->body.addrs;
+	const struct kith_addr *addrs = body->addrs;
 	uint8_t set = 0;
 
 	for (int i = 0; i < index; i++)
 		set |= (uint8_t)((addrs[i].family == addrs[index].family) << i);
 	return set;
+}
+
+static uint8_t earlier_than(const struct kith_peer *p, int index)
+{
+	return earlier_in(&p->record->body, index);
 }
 
 /* Returns the addresses that would lead if they answered the present series. */
@@ -107,6 +116,70 @@ bool kith_mesh_doubts_address(const struct kith_node *n, const struct kith_peer 
 	       (has(l->unanswered, source) || (earlier_than(p, source) & ~l->unanswered) != 0);
 }
 
+/* The addresses of a member's first record have the first numbers, in their order. */
+uint32_t kith_mesh_greeting_number(const struct kith_node *n, const struct kith_peer *p,
+				   uint8_t index)
+{
+	return KITH_GREETING_NUMBER +
+	       (uint32_t)(index + kith_mesh_link(n, p)->number_shifts[index]) %
+		       KITH_GREETING_NUMBERS;
+}
+
+uint8_t kith_mesh_greeted_index(const struct kith_node *n, const struct kith_peer *p,
+				uint32_t number)
+{
+	uint8_t index = 0;
+
+	while (index < p->record->body.addr_count &&
+	       kith_mesh_greeting_number(n, p, index) != number)
+		index++;
+	return index;
+}
+
+/* The numbers take turns, so that one rests for several records after its address has gone. */
+static uint32_t take_number(struct kith_node *n, const struct kith_peer *p)
+{
+	struct kith_mesh_link *l = kith_mesh_link(n, p);
+	uint32_t number;
+
+	do {
+		number = KITH_GREETING_NUMBER +
+			 (uint32_t)(KITH_ADDRS_MAX + l->number_cursor) % KITH_GREETING_NUMBERS;
+		l->number_cursor = (uint8_t)((l->number_cursor + 1) % KITH_GREETING_NUMBERS);
+	} while (kith_mesh_greeted_index(n, p, number) < p->record->body.addr_count);
+	return number;
+}
+
+static void keep_numbers(struct kith_node *n, const struct kith_peer *p,
+			 const struct kith_member_body *next)
+{
+	uint8_t shifts[KITH_ADDRS_MAX] = {0};
+
+	for (uint8_t i = 0; i < next->addr_count; i++) {
+		const int former = kith_peer_lists(p, &next->addrs[i]);
+		const uint32_t number = former >= 0
+						? kith_mesh_greeting_number(n, p, (uint8_t)former)
+						: take_number(n, p);
+
+		shifts[i] = (uint8_t)((number - KITH_GREETING_NUMBER + KITH_GREETING_NUMBERS - i) %
+				      KITH_GREETING_NUMBERS);
+	}
+	memcpy(kith_mesh_link(n, p)->number_shifts, shifts, sizeof(shifts));
+}
+
+/* Returns the addresses that lead in a family that gets greetings. */
+static uint8_t leads(const struct kith_node *n, const struct kith_peer *p)
+{
+	const uint8_t unanswered = kith_mesh_link(n, p)->unanswered;
+	uint8_t set = 0;
+
+	for (int i = 0; i < p->record->body.addr_count; i++)
+		if (!has(unanswered, i) && (earlier_than(p, i) & ~unanswered) == 0 &&
+		    kith_mesh_greets_family(n, p, p->record->body.addrs[i].family))
+			set |= (uint8_t)(1u << i);
+	return set;
+}
+
 static uint8_t renumbered(const struct kith_peer *p, const struct kith_member_body *next,
 			  uint8_t set)
 {
@@ -120,14 +193,35 @@ static uint8_t renumbered(const struct kith_peer *p, const struct kith_member_bo
 	return result;
 }
 
+/* Returns the addresses that the next record puts before a leading one. */
+static uint8_t overtaking(const struct kith_node *n, const struct kith_peer *p,
+			  const struct kith_member_body *next)
+{
+	const uint8_t leading = renumbered(p, next, leads(n, p));
+	uint8_t set = 0;
+
+	for (int i = 0; i < next->addr_count; i++)
+		if (has(leading, i))
+			set |= earlier_in(next, i);
+	return set;
+}
+
+/* An address that works keeps the lead until an earlier one answers, whatever the next record says. */
 void kith_mesh_renumber(struct kith_node *n, const struct kith_peer *p,
 			const struct kith_member_body *next)
 {
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
+	const uint8_t unanswered = renumbered(p, next, l->unanswered);
+	const uint8_t untested = kith_mesh_is_reachable(n, p) && !p->is_self
+					 ? overtaking(n, p, next) & (uint8_t)~unanswered
+					 : 0;
 
+	keep_numbers(n, p, next);
 	l->answered = renumbered(p, next, l->answered);
 	l->greeted = renumbered(p, next, l->greeted);
-	l->unanswered = renumbered(p, next, l->unanswered);
+	l->unanswered = unanswered | untested;
+	if (untested != 0)
+		kith_mesh_greet_anew(n, p);
 	if (!kith_addr_eq(&p->record->body.addrs[0], &next->addrs[0]))
 		l->restored = KITH_KEPT_PATH_NONE;
 }
