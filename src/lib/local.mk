@@ -19,6 +19,7 @@ kithinclude_HEADERS = \
 	include/kith/client.h \
 	include/kith/kith.h \
 	include/kith/mesh.h \
+	include/kith/path.h \
 	include/kith/rotation.h \
 	include/kith/service.h \
 	include/kith/stats.h \

@@ -48,7 +48,7 @@ doors_of() {
 	echo kith/types.h kith/stats.h
 	# The content and the bounds of events and queries.
 	case $1 in wire | core | cli) echo kith/broadcast.h ;; esac
-	case $1 in core) echo kith/mesh.h kith/rotation.h ;; esac
+	case $1 in core) echo kith/mesh.h kith/path.h kith/rotation.h ;; esac
 	# Inline rules of the event that the front ends send, and that the runtime applies.
 	case $1 in host) echo directory/forget.h ;; esac
 	case $1 in

@@ -5,6 +5,8 @@
  */
 #include "story/story.h"
 
+#include <kith/path.h>
+
 enum { HERE = 0, THERE = 1 };
 
 struct asked {
@@ -203,6 +205,64 @@ static void a_dead_host_is_silent(void **state)
 	cluster_free(&c);
 }
 
+static void deliver(struct cluster *c, uint32_t from, uint32_t to, const uint8_t *data, size_t len)
+{
+	const struct kith_addr source = cluster_addr(c, from);
+
+	kith_node_datagram(cluster_node(c, to), cluster_clock(c, to), &source, data, len);
+}
+
+static void a_receipt_names_the_port_of_an_acknowledged_ping(void **state)
+{
+	struct cluster *c = story_joined(2, 1900);
+	struct kith_node *here = cluster_node(c, HERE), *there = cluster_node(c, THERE);
+	struct kith_port_ping ping;
+	struct kith_receipt receipt;
+	struct kith_out ack;
+
+	(void)state;
+	for (enum kith_port port = KITH_PORT_GOSSIP; port <= KITH_PORT_SPARE; port++) {
+		assert_int_equal(kith_node_port_ping(here, cluster_clock(c, HERE),
+						     &c->nodes[THERE].mid, port, &ping), 0);
+		assert_in_range(ping.len, 50, 70);
+		deliver(c, HERE, THERE, ping.data, ping.len);
+		assert_true(kith_node_receipt(there, &receipt));
+		assert_int_equal(receipt.acked, KITH_PORT_NONE);
+		assert_int_equal(kith_node_next(there, &ack), 1);
+		deliver(c, THERE, HERE, ack.data, ack.len - 1);
+		assert_false(kith_node_receipt(here, &receipt));
+		deliver(c, THERE, HERE, ack.data, ack.len);
+		assert_true(kith_node_receipt(here, &receipt));
+		assert_int_equal(cluster_index(c, &receipt.sender), THERE);
+		assert_int_equal(receipt.acked, port);
+		deliver(c, THERE, HERE, ack.data, ack.len);
+		assert_false(kith_node_receipt(here, &receipt));
+	}
+	cluster_free(&c);
+}
+
+static int ping_port(struct cluster *c, const struct kith_mid *mid, enum kith_port port)
+{
+	struct kith_port_ping ping;
+
+	return kith_node_port_ping(cluster_node(c, HERE), cluster_clock(c, HERE), mid, port, &ping);
+}
+
+static void a_port_ping_needs_a_member_a_port_and_budget(void **state)
+{
+	struct cluster *c = story_joined(2, 1900);
+	int result = 0;
+
+	(void)state;
+	assert_int_equal(ping_port(c, &c->nodes[THERE].mid, KITH_PORT_NONE), KITH_EINVAL);
+	assert_int_equal(ping_port(c, &c->nodes[HERE].mid, KITH_PORT_SPARE), KITH_ESTATE);
+	assert_int_equal(ping_port(c, &(struct kith_mid){{1}}, KITH_PORT_SPARE), KITH_ENOTFOUND);
+	for (int i = 0; i < 100000 && result == 0; i++)
+		result = ping_port(c, &c->nodes[THERE].mid, KITH_PORT_SPARE);
+	assert_int_equal(result, KITH_EFULL);
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -213,6 +273,8 @@ int main(void)
 		cmocka_unit_test(a_member_that_is_back_says_so),
 		cmocka_unit_test(a_member_that_left_is_asked_in_vain),
 		cmocka_unit_test(a_dead_host_is_silent),
+		cmocka_unit_test(a_receipt_names_the_port_of_an_acknowledged_ping),
+		cmocka_unit_test(a_port_ping_needs_a_member_a_port_and_budget),
 	};
 
 	return story_run(tests);
