@@ -146,6 +146,41 @@ static void bad_news_overtakes_a_deployment(void **state)
 	cluster_free(&c);
 }
 
+static void put_role(struct cluster *c, bool is_primary, uint16_t port)
+{
+	static const uint8_t tags[] = "\x91\xa7primary",
+			     meta[] = "\x81\xb1kith-checked-tags\xa7primary";
+	const struct kith_service_def def = {
+		.name = "job",
+		.id = "job-0",
+		.port = port,
+		.weight = 1,
+		.tags = {tags, is_primary ? sizeof(tags) - 1 : 0},
+		.meta = {meta, sizeof(meta) - 1},
+	};
+
+	assert_int_equal(
+		kith_node_service_put(cluster_node(c, OWNER), cluster_clock(c, OWNER), &def), 0);
+	process_tick(&c->nodes[OWNER]);
+}
+
+/* The port shows which record the members list. */
+static void a_role_overtakes_a_deployment(void **state)
+{
+	struct cluster *c = open_cluster(HOSTS, 5510);
+
+	(void)state;
+	deploy(c);
+	for (uint16_t port = 10; port < 14; port += 2) {
+		put_role(c, true, port);
+		await(c, (struct wish){0, 1, PASSING, port}, 1500 * MS);
+		put_role(c, false, port + 1);
+		await(c, (struct wish){0, 1, PASSING, port + 1}, 500 * MS);
+	}
+	assert_true(kith_node_services_queued(cluster_node(c, OWNER), NULL) > JOBS / 2);
+	cluster_free(&c);
+}
+
 /* The parts with its new tags wait too, and members need them to read the record. */
 static void a_large_service_overtakes_with_its_parts(void **state)
 {
@@ -369,6 +404,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(bad_news_overtakes_a_deployment),
+		cmocka_unit_test(a_role_overtakes_a_deployment),
 		cmocka_unit_test(a_large_service_overtakes_with_its_parts),
 		cmocka_unit_test(a_drain_of_the_host_overtakes_too),
 		cmocka_unit_test(flapping_services_delay_no_other),

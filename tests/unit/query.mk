@@ -43,9 +43,10 @@ unit_tests += \
 	%D%/query/services/test_query_offers_check \
 	%D%/query/services/test_query_offers_keep \
 	%D%/query/services/test_query_offers_queue \
-	%D%/query/services/test_query_offers_sockets
+	%D%/query/services/test_query_offers_sockets \
+	%D%/query/services/test_query_published
 
-EXTRA_DIST += %D%/query/services/offers_fixture.h
+EXTRA_DIST += %D%/query/services/offers_fixture.h %D%/query/services/published_fixture.h
 
 tests_unit_query_codec_test_query_apart_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_buf_LDADD = $(query_ldadd)
@@ -71,6 +72,7 @@ tests_unit_query_services_test_query_offers_check_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_keep_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_queue_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_sockets_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_published_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_ping_LDADD = $(query_ldadd)

@@ -14,7 +14,8 @@ enum { REPORT_AFTER_MS = 5000, WAIT_MAX_MS = 30000 };
 static bool has_check(const struct kith_args *a)
 {
 	for (const struct kith_field *f = kith_fields; f < kith_fields + KITH_FIELD_COUNT; f++)
-		if (f->place == KITH_PLACE_KIND && f->flag != NULL && kith_args_has(a, f->flag))
+		if (f->place == KITH_PLACE_KIND && f != &kith_fields[KITH_FIELD_CHECK_TAG] &&
+		    f->flag != NULL && kith_args_has(a, f->flag))
 			return true;
 	return false;
 }

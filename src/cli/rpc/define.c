@@ -123,8 +123,8 @@ static bool get_value(const void *ctx, enum kith_field_id id, size_t i, struct k
 static enum kith_exit refuse_value(struct kith_cli *c, const struct kith_field *f, const char *text)
 {
 	if (f->type == KITH_VALUE_PAIRS)
-		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--%s: '%s' is not KEY=VALUE",
-				     f->flag, text);
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "--%s: '%s' is not %s", f->flag, text,
+				     f->place == KITH_PLACE_KIND ? "TAG=URL" : "KEY=VALUE");
 	if (f->type == KITH_VALUE_DURATION)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--%s: '%s' is not a duration: use 5s, 1m or 2h", f->flag, text);
@@ -188,7 +188,7 @@ void kith_define_warn(struct kith_cli *c, const struct kith_args *a)
 		const char *text;
 		char clean[128];
 
-		if (c->json || f->place != KITH_PLACE_KIND || f->flag == NULL)
+		if (c->json || f->place != KITH_PLACE_KIND || f->flag == NULL || is_repeatable(f))
 			continue;
 		while ((text = kith_args_next(a, f->flag, &at)) != NULL)
 			if (strcmp(text, text_of(a, f, 0)) != 0)

@@ -40,6 +40,8 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 	const char *output = kith_reply_text(r, check, "output", "");
 	const char *health = kith_reply_text(r, check, "health", "?");
 	const char *service = kith_reply_text(r, check, "service", "");
+	const char *tag = kith_reply_text(r, check, "tag", NULL);
+	char tagged[2 * LINE_MAX_LEN];
 	char since[KITH_AGE_TEXT_MAX], line[LINE_MAX_LEN], target[LINE_MAX_LEN];
 	size_t len = strcspn(output, "\r\n");
 	const char *cells[] = {
@@ -61,7 +63,12 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 		line[strcspn(line, "\r\n")] = '\0';
 		cells[5] = line;
 	}
-	kith_table_row(t, color_of(health), cells);
+	if (tag != NULL) {
+		snprintf(tagged, sizeof(tagged), "%s%s%s", tag, line[0] != '\0' ? ": " : "", line);
+		cells[0] = strcmp(health, "passing") == 0 ? "tagged" : "untagged";
+		cells[has_short_target ? 5 : 4] = tagged;
+	}
+	kith_table_row(t, tag != NULL ? KITH_COLOR_GOOD : color_of(health), cells);
 }
 
 static bool is_drained(const struct kith_reply *r, const char *service)

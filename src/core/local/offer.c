@@ -430,16 +430,29 @@ static int drop_parts(struct kith_node *n, const uint8_t service[KITH_SERVICE_KE
 }
 
 static bool is_bad_news(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY],
-			enum kith_severity severity)
+			const struct kith_service_body *body)
 {
+	const enum kith_severity severity = kith_service_severity(body->flags, body);
+	const struct kith_service_entry *entry;
+
 	if (!has_begun_signing(n))
 		return severity > KITH_SEVERITY_PASSING;
-	return kith_offer_is_worsened(kith_catalogue_find(n, n->own->peer, key), severity);
+	entry = kith_catalogue_find(n, n->own->peer, key);
+	return kith_offer_is_worsened(entry, severity) || kith_offer_loses_role(entry, body);
+}
+
+static bool is_promotion(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY],
+			 const struct kith_service_body *body)
+{
+	return has_begun_signing(n) && kith_offer_gains_role(kith_catalogue_find(n, n->own->peer, key), body);
 }
 
 /* Members list the old version of a service until they have all its records, so all are as urgent. */
-static int say_all(struct kith_node *n, const struct kith_fragments *parts, bool is_urgent)
+static int say_all(struct kith_node *n, const struct kith_fragments *parts,
+		   const struct kith_service_body *body)
 {
+	const bool is_urgent = is_bad_news(n, parts->all[0].key, body);
+	const bool goes_first = is_promotion(n, parts->all[0].key, body);
 	uint32_t i;
 	int r = 0;
 
@@ -452,6 +465,8 @@ static int say_all(struct kith_node *n, const struct kith_fragments *parts, bool
 		o = find(n, p->key);
 		if (r == 0)
 			o->is_urgent = o->is_due && is_urgent;
+		if (r == 0 && o->is_due && goes_first)
+			o->turn = 0;
 	}
 	kith_own_offers_sign(n);
 	return r != 0 ? r : drop_parts(n, parts->all[0].key, parts->count);
@@ -489,8 +504,7 @@ int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *body
 
 	if (r != 0)
 		return r;
-	return say_all(n, &parts,
-		       is_bad_news(n, parts.all[0].key, kith_service_severity(body->flags, body)));
+	return say_all(n, &parts, body);
 }
 
 int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id)

@@ -15,7 +15,8 @@
  * - It is signed first, and may go beyond the burst of other changes, up to the receivers' limit.
  * - It is gossiped in a higher lane, and a restart waits for that.
  * It cannot starve other changes, because an instance gets worse only a few times unless one of those
- * is signed. Among the others, a record that was seldom signed of late goes first.
+ * is signed. Among the others, a record that gains a role goes first, and then one that was seldom
+ * signed of late.
  */
 #ifndef KITH_CORE_OFFER_H
 #define KITH_CORE_OFFER_H

@@ -10,7 +10,7 @@ enum { EXIT_NO_MEMORY = 71, EXIT_BAD_CONFIG = 78 };
 /* Returns true if the line is one setting with this value. A command keeps its quotes. */
 static bool reads_as(const char *line, const struct kith_option *o, const char *text)
 {
-	const bool is_command = o == &kith_service_options[KITH_FIELD_CHECK_EXEC];
+	const bool is_command = kith_option_is_command(o, text);
 	struct kith_ini ini = {.at = line, .end = line + strlen(line)};
 	char value[KITH_INI_LINE_MAX + 1];
 	struct kith_ini_item item;

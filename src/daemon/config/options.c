@@ -337,6 +337,12 @@ static const char *judge_text(const struct kith_option *o, const char *text, int
 	return "of an unknown type";
 }
 
+bool kith_option_is_command(const struct kith_option *o, const char *text)
+{
+	return o == &kith_service_options[KITH_FIELD_CHECK_EXEC] ||
+	       (o == &kith_service_options[KITH_FIELD_CHECK_TAG] && !kith_field_is_url(text));
+}
+
 const char *kith_option_quote(const struct kith_option *o, const char *text,
 			      char out[KITH_OPTION_QUOTE_SIZE])
 {

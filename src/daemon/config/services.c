@@ -6,7 +6,8 @@
 #include <string.h>
 
 enum { BAD = 78, NO_MEMORY = 71, MAP_TOKENS = 16384 };
-enum { CHECKS_MAX = KITH_CHECK_KIND_COUNT * KITH_CHECKS_MAX }; /* in a section, before it is validated */
+/* In a section, before it is validated: those of each kind, and those of tags. */
+enum { CHECKS_MAX = (KITH_CHECK_KIND_COUNT + 1) * KITH_CHECKS_MAX };
 /* Fits tags, meta and the headers of each check at their limits, and the other settings. */
 enum { MAP_MAX = (3 + 2 * CHECKS_MAX) * KITH_OPTION_VALUES_MAX * KITH_OPTION_TEXT_MAX };
 
@@ -72,6 +73,8 @@ static void blame_setting(const struct kith_conf_service *s, struct kith_report 
 		const struct kith_field *f = &kith_fields[id];
 		const char *found = kith_argument_problem(why, kith_field_argument(f));
 
+		if (found == NULL && id == KITH_FIELD_CHECK_TAG)
+			found = kith_argument_problem(why, f->arg);
 		if (found == NULL || values_of(s, id) == 0)
 			continue;
 		kith_text_str(&t, problem != why ? "or " : "");
@@ -119,6 +122,19 @@ static int read_section(struct kith_definition **out, const struct kith_conf_ser
 	return code;
 }
 
+/* Returns a setting of the section that has a command, or NULL. */
+static const char *command_setting(const struct kith_conf_service *s)
+{
+	const enum kith_field_id tag = KITH_FIELD_CHECK_TAG;
+
+	if (values_of(s, KITH_FIELD_CHECK_EXEC) > 0)
+		return "check.exec";
+	for (size_t i = 0; i < values_of(s, tag); i++)
+		if (kith_field_kind_of(tag, kith_conf_service_text(s, tag, i)) == KITH_FIELD_CHECK_EXEC)
+			return "check.tag.* without a URL";
+	return NULL;
+}
+
 /* Commands are run only where that is said once for all. */
 static int check_exec(const struct kith_conf *c, struct kith_report *r)
 {
@@ -128,11 +144,12 @@ static int check_exec(const struct kith_conf *c, struct kith_report *r)
 
 	for (size_t i = 0; i < count; i++) {
 		const struct kith_conf_service *s = kith_conf_service_at(c, i);
+		const char *setting = command_setting(s);
 
-		if (values_of(s, KITH_FIELD_CHECK_EXEC) == 0)
+		if (setting == NULL)
 			continue;
-		kith_conf_service_blame(s, r, "check.exec runs a command as kithd's user; allow that with "
-				       "exec = yes in [checks]");
+		kith_conf_service_blame(s, r, "%s runs a command as kithd's user; allow that with "
+				       "exec = yes in [checks]", setting);
 		code = BAD;
 	}
 	return code;

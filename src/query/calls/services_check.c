@@ -26,6 +26,8 @@ static void write_outline(struct kith_writer *w, const struct kith_check *check)
 	kith_write_key_text(w, "id", check->id);
 	kith_write_key_text(w, "name", check->name);
 	kith_write_key_text(w, "kind", kith_check_kind_name(check->kind));
+	if (kith_check_sets_tag(check))
+		kith_write_key_text(w, "tag", check->tag);
 }
 
 static void write_checked(struct kith_request *r, const struct kith_checked *c)

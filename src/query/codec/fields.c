@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/codec/fields.h"
+#include "base/ascii.h"
 
 /* clang-format off */
 #define ROW(place, name, arg, type, least, greatest, setting, most, preset, use, flag, value, kinds, help) \
@@ -18,7 +19,29 @@ const struct kith_field kith_fields[KITH_FIELD_COUNT] = {
 bool kith_field_is_secret(enum kith_field_id id)
 {
 	return id == KITH_FIELD_CHECK_HTTP || id == KITH_FIELD_CHECK_EXEC ||
-	       id == KITH_FIELD_CHECK_HEADER || id == KITH_FIELD_CHECK_BODY;
+	       id == KITH_FIELD_CHECK_TAG || id == KITH_FIELD_CHECK_HEADER ||
+	       id == KITH_FIELD_CHECK_BODY;
+}
+
+static bool has_scheme(const char *text, const char *scheme)
+{
+	for (; *scheme != '\0'; text++, scheme++)
+		if (kith_ascii_lower(*text) != *scheme)
+			return false;
+	return true;
+}
+
+bool kith_field_is_url(const char *target)
+{
+	return has_scheme(target, "http://") || has_scheme(target, "https://");
+}
+
+enum kith_field_id kith_field_kind_of(enum kith_field_id id, const char *text)
+{
+	if (id != KITH_FIELD_CHECK_TAG)
+		return id;
+	return kith_field_is_url(strchr(text, '=') + 1) ? KITH_FIELD_CHECK_HTTP
+							: KITH_FIELD_CHECK_EXEC;
 }
 
 static bool is_given(struct kith_field_source source, enum kith_field_id id)
@@ -95,22 +118,33 @@ static void write_field(struct kith_writer *w, struct kith_field_source source,
 	kith_write_end(w);
 }
 
-static void write_check(struct kith_writer *w, struct kith_field_source source,
-			enum kith_field_id kind, struct kith_field_value target)
+/* A TTL is its check's interval. Only a result grants a tag, and the first failure removes it. */
+static bool is_fixed(enum kith_field_id field, enum kith_field_id id)
 {
-	const bool is_ttl = kind == KITH_FIELD_CHECK_TTL;
+	if (field == KITH_FIELD_CHECK_TAG)
+		return id == KITH_FIELD_CHECK_FAILURES || id == KITH_FIELD_CHECK_WARN_AFTER ||
+		       id == KITH_FIELD_CHECK_INITIAL;
+	return field == KITH_FIELD_CHECK_TTL && id == KITH_FIELD_CHECK_INTERVAL;
+}
+
+static void write_check(struct kith_writer *w, struct kith_field_source source,
+			enum kith_field_id field, struct kith_field_value target)
+{
+	const enum kith_field_id kind = kith_field_kind_of(field, target.text);
 
 	kith_write_map(w);
+	if (field == KITH_FIELD_CHECK_TAG) {
+		kith_write_key(w, "tag");
+		kith_write_textn(w, target.text, strcspn(target.text, "="));
+		target.text = strchr(target.text, '=') + 1;
+	}
 	kith_write_key_text(w, "kind", kith_fields[kind].arg);
 	kith_write_key(w, kith_field_argument(&kith_fields[kind]));
 	write_value(w, kith_fields[kind].type, target);
-	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++) {
-		const struct kith_field *f = &kith_fields[id];
-
-		if (f->place == KITH_PLACE_CHECK && applies_to(source, id, kind) &&
-		    !(is_ttl && id == KITH_FIELD_CHECK_INTERVAL))
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
+		if (kith_fields[id].place == KITH_PLACE_CHECK && applies_to(source, id, kind) &&
+		    !is_fixed(field, id))
 			write_field(w, source, id);
-	}
 	kith_write_end(w);
 }
 
@@ -127,16 +161,23 @@ void kith_fields_write(struct kith_writer *w, struct kith_field_source source)
 	/* Further checks of a kind go last, so that the first ones keep their default ids. */
 	for (size_t i = 0; i < KITH_CHECKS_MAX; i++)
 		for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
-			if (is_given_kind(source, id) && source.get(source.ctx, id, i, &target))
+			if (id != KITH_FIELD_CHECK_TAG && is_given_kind(source, id) &&
+			    source.get(source.ctx, id, i, &target))
 				write_check(w, source, id, target);
+	for (size_t i = 0; source.get(source.ctx, KITH_FIELD_CHECK_TAG, i, &target); i++)
+		write_check(w, source, KITH_FIELD_CHECK_TAG, target);
 	kith_write_end(w);
 }
 
 static bool is_used(struct kith_field_source source, enum kith_field_id id)
 {
-	for (enum kith_field_id kind = 0; kind < KITH_FIELD_COUNT; kind++)
-		if (is_given_kind(source, kind) && applies_to(source, id, kind))
-			return true;
+	struct kith_field_value v;
+
+	for (enum kith_field_id field = 0; field < KITH_FIELD_COUNT; field++)
+		for (size_t i = 0;
+		     is_given_kind(source, field) && source.get(source.ctx, field, i, &v); i++)
+			if (applies_to(source, id, kith_field_kind_of(field, v.text)))
+				return true;
 	return false;
 }
 

@@ -51,7 +51,8 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	  SHARED, "deregister-after", "DUR", "", "deregister after being critical this long (1m or more)")
 
 /* Each adds a check. The argument is its kind, and the value its target, or its TTL. The order
- * decides the default ids of the checks, so a new row goes last. */
+ * decides the default ids of the checks, so a new row goes last. CHECK_TAG adds checks that decide
+ * a tag instead of the health; see kith_field_kind_of(). */
 #define KITH_KIND_FIELDS(X) \
 	X(CHECK_TCP, "tcp", TEXT, 1, KITH_CHECK_TARGET_MAX, "check.tcp", 1, "", \
 	  SHARED, "check-tcp", "[HOST:]PORT", "", "check that the port accepts a connection") \
@@ -62,7 +63,9 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	X(CHECK_TTL, "ttl", DURATION, 100 * KITH_MS, KITH_FIELD_INTERVAL_MAX_US, "check.ttl", 1, "", \
 	  SHARED, "check-ttl", "DUR", "", "require a report by kith check at least this often") \
 	X(CHECK_GRPC, "grpc", TEXT, 1, KITH_CHECK_TARGET_MAX, "check.grpc", 1, "", \
-	  SHARED, "check-grpc", "TARGET", "", "check the gRPC health of [HOST:]PORT[/SERVICE]")
+	  SHARED, "check-grpc", "TARGET", "", "check the gRPC health of [HOST:]PORT[/SERVICE]") \
+	X(CHECK_TAG, "tag", PAIRS, 1, KITH_FIELD_TEXT_MAX, "check.tag.", KITH_CHECKS_MAX, "", \
+	  SHARED, "check-tag", "TAG=URL", "", "have the tag while the URL answers with 2xx")
 
 /* Arguments of each check. */
 #define KITH_CHECK_FIELDS(X) \
@@ -143,6 +146,10 @@ struct kith_field_source {
 
 /* Writes the arguments into an open map. */
 void kith_fields_write(struct kith_writer *w, struct kith_field_source source);
+/* Returns the kind of the check that a value of a KITH_PLACE_KIND field adds. That is the field itself,
+ * except for CHECK_TAG, whose TAG=TARGET is an HTTP check if it has a URL, and otherwise a command. */
+enum kith_field_id kith_field_kind_of(enum kith_field_id id, const char *text);
+bool kith_field_is_url(const char *target);
 bool kith_fields_have_check(struct kith_field_source source);
 /* Returns a field that is given although none of its `kinds` is, or NULL. */
 const struct kith_field *kith_fields_unused(struct kith_field_source source);

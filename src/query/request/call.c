@@ -21,7 +21,7 @@ static const struct kith_call check_row = {
 	.args = KITH_ARGS(MAY("id", TEXT), MAY("name", TEXT), MAY("kind", TEXT),
 			  KITH_CHECK_FIELDS(KITH_FIELD_ARG) MAY("target", TEXT),
 			  MAY("deregister_after_ms", UINT), MAY("notes", TEXT),
-			  MAY("ignored", TEXT))};
+			  MAY("ignored", TEXT), MAY("tag", TEXT))};
 
 static const char *const type_names[] = {
 	[KITH_ARG_TEXT] = "a string",

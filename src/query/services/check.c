@@ -241,6 +241,26 @@ static size_t target_max(enum kith_check_kind kind)
 	return KITH_CHECK_TARGET_MAX;
 }
 
+/* A role must follow what kithd sees now, so nothing may assume its tag or delay its loss. */
+static bool read_tag(struct kith_value map, struct kith_check *c, char *why, size_t size)
+{
+	static const char allowed[] = "-_.0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+
+	if (!kith_value_is(kith_value_get(map, "tag"), KITH_TREE_TEXT))
+		return true;
+	if (!read_text(map, "tag", c->tag, KITH_CHECK_TAG_MAX, why, size))
+		return false;
+	if (c->tag[0] == '\0' || c->tag[strspn(c->tag, allowed)] != '\0')
+		return object(why, size, "tag", "must name a tag of letters, digits, '-', '_' and '.'");
+	if (c->kind == KITH_CHECK_TTL)
+		return object(why, size, "tag", "needs another kind than ttl");
+	if (c->failures != 1 || c->warn_after != 0 || c->initial != KITH_SERVICE_CRITICAL ||
+	    c->deregister_after_ms != 0)
+		return object(why, size, "tag",
+			      "follows each result; omit failures, warn_after, initial and deregister_after_ms");
+	return true;
+}
+
 int kith_check_read(struct kith_value map, struct kith_check *out, char *why, size_t size)
 {
 	struct kith_check c = {
@@ -260,7 +280,8 @@ int kith_check_read(struct kith_value map, struct kith_check *out, char *why, si
 	    !read_times(map, &c, why, size) ||
 	    !read_row(map, "passes", &c.passes, why, size) ||
 	    !read_row(map, "warn_after", &c.warn_after, why, size) ||
-	    !read_row(map, "failures", &c.failures, why, size) || !fit_target(&c, why, size))
+	    !read_row(map, "failures", &c.failures, why, size) || !fit_target(&c, why, size) ||
+	    !read_tag(map, &c, why, size))
 		return KITH_EINVAL;
 	(void)kith_value_bool(kith_value_get(map, "no_redirects"), &c.ignores_redirects);
 	*out = c;
@@ -299,6 +320,8 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 	kith_write_key_u64(w, "failures", check->failures);
 	kith_write_key_text(w, "initial", kith_service_health_name(check->initial));
 	kith_write_key_bool(w, "insecure", check->is_insecure);
+	if (kith_check_sets_tag(check))
+		kith_write_key_text(w, "tag", check->tag);
 	if (check->warn_after > 0)
 		kith_write_key_u64(w, "warn_after", check->warn_after);
 	if (check->method[0] != '\0')
@@ -338,12 +361,13 @@ bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b)
 	       strcmp(a->body, b->body) == 0 && strcmp(a->tls_name, b->tls_name) == 0 &&
 	       strcmp(a->notes, b->notes) == 0 && a->uses_tls == b->uses_tls &&
 	       strcmp(a->ignored, b->ignored) == 0 && a->ignores_redirects == b->ignores_redirects &&
-	       a->deregister_after_ms == b->deregister_after_ms && a->warn_after == b->warn_after;
+	       a->deregister_after_ms == b->deregister_after_ms && a->warn_after == b->warn_after &&
+	       strcmp(a->tag, b->tag) == 0;
 }
 
 size_t kith_check_text_bytes(const struct kith_check *check)
 {
 	return strlen(check->id) + strlen(check->name) + strlen(check->notes) + strlen(check->target) +
 	       strlen(check->headers) + strlen(check->body) + strlen(check->tls_name) +
-	       strlen(check->ignored);
+	       strlen(check->ignored) + strlen(check->tag);
 }

@@ -21,6 +21,8 @@
 	X(GRPC, grpc, "target, HOST:PORT[/SERVICE], answers gRPC's health check with SERVING")
 /* A command may fill a line of kith.conf; other targets end at KITH_CHECK_TARGET_MAX. */
 enum { KITH_CHECK_COMMAND_MAX = 4096 };
+enum { KITH_CHECK_TAG_MAX = 63 }; /* a label of DNS */
+#define KITH_CHECK_TAG_INFIX ":tag:" /* in the default id of a check with a tag */
 
 enum kith_check_kind {
 #define X(upper, lower, help) KITH_CHECK_##upper,
@@ -39,6 +41,7 @@ struct kith_check {
 	char headers[KITH_CHECK_HEADERS_MAX + 1]; /* "NAME: VALUE", each with a newline behind it */
 	char body[KITH_CHECK_BODY_MAX + 1];       /* of HTTP */
 	char tls_name[KITH_CHECK_HOST_MAX + 1];   /* sent and verified; "": the target's host */
+	char tag[KITH_CHECK_TAG_MAX + 1];         /* it decides this tag instead of the health; or "" */
 	enum kith_check_kind kind;
 	enum kith_service_health initial; /* until there are results */
 	uint32_t interval_ms, timeout_ms;
@@ -51,6 +54,11 @@ struct kith_check {
 	bool is_configured;               /* set by kith_offers_configure(); not stored or compared */
 	bool is_restored;                 /* likewise: not registered since kithd started */
 };
+
+static inline bool kith_check_sets_tag(const struct kith_check *check)
+{
+	return check->tag[0] != '\0';
+}
 
 const char *kith_check_kind_name(enum kith_check_kind kind);
 /* false, and *out as it was: it is no text, or none of the words. */

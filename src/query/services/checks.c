@@ -124,6 +124,16 @@ bool kith_checks_verdict(const struct kith_checks *c, const char *service, struc
 	return is_there;
 }
 
+bool kith_checks_grant_tag(const struct kith_checks *c, const char *service, const struct kith_check *check)
+{
+	const struct kith_checked *known;
+
+	for (uint32_t i = 0; (known = kith_checks_of(c, service, i)) != NULL; i++)
+		if (strcmp(known->check.id, check->id) == 0 && strcmp(known->check.tag, check->tag) == 0)
+			return known->health == KITH_SERVICE_PASSING;
+	return false;
+}
+
 uint64_t kith_checks_revision(const struct kith_checks *c)
 {
 	return c->revision;
@@ -185,6 +195,8 @@ static void begin_entry(struct kith_checks *c, struct entry *e, kith_us now, con
 	e->due = check->kind == KITH_CHECK_TTL
 			 ? kith_us_add(now, interval_of(e))
 			 : kith_us_add(now, some_of(c, kith_us_min(interval_of(e), KITH_CHECKS_FIRST)));
+	if (kith_check_sets_tag(check)) /* after a restart, the role may have moved */
+		e->due = now;
 }
 
 /* What is known of a check stays until its next result, also when it is made otherwise now: else each
@@ -216,7 +228,8 @@ static void fill_group(struct kith_checks *c, struct group *g, kith_us now, stru
 		for (uint32_t k = 0; k < g->count; k++) {
 			const struct kith_check *old = &g->entries[k].shown.check;
 
-			if (old->kind == checks[i].kind && strcmp(old->id, checks[i].id) == 0) {
+			if (old->kind == checks[i].kind && strcmp(old->id, checks[i].id) == 0 &&
+			    strcmp(old->tag, checks[i].tag) == 0) {
 				take_over(&entries[i], &g->entries[k]);
 				break;
 			}
@@ -392,6 +405,37 @@ static void retry_until_passed(struct entry *e, kith_us now)
 		e->due = kith_us_min(e->due, kith_us_add(now, gap_us));
 }
 
+/* A standby is as good as a primary, so any result that settles the tag ends the wait for a pass. The
+ * tag outlives only a short restart of kithd. */
+static void take_tag_result(struct kith_checks *c, struct entry *e, kith_us now, bool has_passed)
+{
+	const bool is_current = e->started >= e->begun_at;
+
+	weigh(e, now, has_passed ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL);
+	e->shown.has_passed |= is_current && e->row == 0;
+	e->shown.needs_pass &= !e->shown.has_passed;
+	e->due = is_current ? next_due(c, e, now) : now;
+	e->shown.believed = kith_us_add(e->due, KITH_CHECKS_TAG_BELIEVED);
+	retry_until_passed(e, now);
+}
+
+static void take_result(struct kith_checks *c, struct entry *e, kith_us now, enum kith_service_health health)
+{
+	c->counted[e->shown.check.kind][health]++;
+	if (e->is_last && health == KITH_SERVICE_CRITICAL)
+		set_health(e, now, health);
+	else
+		weigh(e, now, health);
+	e->due = next_due(c, e, now);
+	e->shown.believed = kith_us_add(e->due, KITH_CHECKS_BELIEVED);
+	if (e->started < e->begun_at) /* it was under way at an undrain */
+		e->due = now;
+	else
+		e->shown.has_passed |= health != KITH_SERVICE_CRITICAL;
+	if (e->shown.health == KITH_SERVICE_CRITICAL) /* else failures would reach their threshold early */
+		retry_until_passed(e, now);
+}
+
 void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 			enum kith_service_health health, struct kith_bytes output)
 {
@@ -403,21 +447,12 @@ void kith_checks_result(struct kith_checks *c, kith_us now, uint64_t token,
 	if (e == NULL)
 		return;
 	e->token = 0;
-	c->counted[e->shown.check.kind][health]++;
 	kith_checks_set_output(c, e, output);
-	if (e->is_last && health == KITH_SERVICE_CRITICAL)
-		set_health(e, now, health);
+	if (kith_check_sets_tag(&e->shown.check))
+		take_tag_result(c, e, now, health == KITH_SERVICE_PASSING);
 	else
-		weigh(e, now, health);
+		take_result(c, e, now, health);
 	e->is_last = false;
-	e->due = next_due(c, e, now);
-	e->shown.believed = kith_us_add(e->due, KITH_CHECKS_BELIEVED);
-	if (e->started < e->begun_at) /* it was under way at an undrain */
-		e->due = now;
-	else
-		e->shown.has_passed |= health != KITH_SERVICE_CRITICAL;
-	if (e->shown.health == KITH_SERVICE_CRITICAL) /* else failures would reach their threshold early */
-		retry_until_passed(e, now);
 	if (needed_pass && !e->shown.needs_pass)
 		of->is_unsaved = c->has_unsaved = true;
 	kith_checks_judge(c, of, now);

@@ -7,13 +7,30 @@
 
 static const struct entry *worst_of(const struct group *g)
 {
-	const struct entry *worst = &g->entries[0];
+	static const struct entry none = {
+		.shown = {.health = KITH_SERVICE_PASSING, .is_known = true}};
+	const struct entry *worst = NULL;
 
-	for (uint32_t i = 1; i < g->count; i++)
-		if (g->entries[i].shown.health > worst->shown.health ||
-		    (g->entries[i].shown.health == worst->shown.health && !worst->shown.is_known))
-			worst = &g->entries[i];
-	return worst;
+	for (const struct entry *e = g->entries; e < g->entries + g->count; e++)
+		if (!kith_check_sets_tag(&e->shown.check) &&
+		    (worst == NULL || e->shown.health > worst->shown.health ||
+		     (e->shown.health == worst->shown.health && !worst->shown.is_known)))
+			worst = e;
+	return worst != NULL ? worst : &none;
+}
+
+/* A tag is never held down: a failover must not wait because of the one before it. */
+static void follow_tags(struct kith_checks *c, struct group *g)
+{
+	uint32_t tagged = 0;
+
+	for (uint32_t i = 0; i < g->count; i++)
+		if (kith_check_sets_tag(&g->entries[i].shown.check) &&
+		    g->entries[i].shown.health == KITH_SERVICE_PASSING)
+			tagged |= UINT32_C(1) << i;
+	if (tagged != g->tagged)
+		g->revision = ++c->revision;
+	g->tagged = tagged;
 }
 
 static bool has_reason(const struct entry *e)
@@ -32,6 +49,7 @@ void kith_checks_set_verdict(struct kith_checks *c, struct group *g, kith_us now
 	const char *guess = is_rising(worst) ? KITH_CHECKS_RISING : KITH_CHECKS_UNCHECKED;
 	const char *why = worst->shown.is_known ? worst->shown.output : guess;
 
+	follow_tags(c, g);
 	g->held_until = KITH_NEVER;
 	if (g->verdict.health != worst->shown.health || g->verdict.since == 0)
 		g->verdict.since = now;
@@ -88,6 +106,7 @@ void kith_checks_judge(struct kith_checks *c, struct group *g, kith_us now)
 	const struct entry *worst = worst_of(g);
 	kith_us *free_at = &g->free_at[g->next_free];
 
+	follow_tags(c, g);
 	g->held_until = KITH_NEVER;
 	if (worst->shown.health == g->verdict.health) {
 		if (g->is_damped && now < *free_at)

@@ -276,7 +276,8 @@ static int read_map(struct reading *g, struct kith_value map, const char *key, u
 
 /* --- checks ---------------------------------------------------------------------------------- */
 
-/* "service:web", the next "service:web:2": clients of Consul send the first without having asked. */
+/* "service:web", the next "service:web:2": clients of Consul send the first without having asked.
+ * "service:db:tag:primary" does not depend on the order, so no stored result grants another tag. */
 static void name_check(const struct kith_definition *d, struct kith_check *check, uint32_t place)
 {
 	struct kith_text t;
@@ -285,7 +286,11 @@ static void name_check(const struct kith_definition *d, struct kith_check *check
 		kith_text_init(&t, check->id, sizeof(check->id));
 		kith_text_str(&t, "service:");
 		kith_text_str(&t, d->id);
-		if (place > 0) {
+		if (kith_check_sets_tag(check) &&
+		    t.len + strlen(KITH_CHECK_TAG_INFIX) + strlen(check->tag) <= KITH_CHECK_ID_MAX) {
+			kith_text_str(&t, KITH_CHECK_TAG_INFIX);
+			kith_text_str(&t, check->tag);
+		} else if (place > 0) {
 			kith_text_str(&t, ":");
 			kith_text_u64(&t, place + 1);
 		}
@@ -331,13 +336,39 @@ static int read_checks(struct reading *g, struct kith_value map)
 		if (kith_check_read(item, &check, g->why, g->size) != 0)
 			return KITH_EINVAL;
 		if (check.kind == KITH_CHECK_EXEC && !g->is_configured)
-			return object(g, "checks", "cannot run a command: use check.exec in kith.conf");
+			return kith_check_sets_tag(&check)
+				       ? object(g, "target", "must be a URL; only kith.conf may give a command")
+				       : object(g, "checks", "cannot run a command: use check.exec in kith.conf");
 		if (kith_definition_add_check(g->d, &check) != 0)
 			return object(g, "checks", "must fit 40 KiB together; shorten their headers");
 		if (g->d->check_count == before)
 			return object(g, "checks", "must have unique ids");
 	}
 	return 0;
+}
+
+/* The record must fit with all tags of the checks, or a promotion could not be published. Each tag is in
+ * the list of the meta, too. */
+static bool has_room_for_checked_tags(const struct kith_definition *d)
+{
+	enum { HEAD_BYTES = 3 }; /* of a msgpack text, array or map */
+	size_t bytes = d->tags_len + d->meta_len + strlen(KITH_CHECKED_TAGS_KEY) + (size_t)4 * HEAD_BYTES;
+	uint32_t checked = 0, tags = 0, keys = 0;
+	struct kith_service_def def;
+	struct kith_bytes key, value;
+
+	for (const struct kith_check *c = d->checks; c < d->checks + d->check_count; c++) {
+		checked += kith_check_sets_tag(c);
+		bytes += kith_check_sets_tag(c) ? 2 * strlen(c->tag) + HEAD_BYTES : 0;
+	}
+	if (checked == 0)
+		return true;
+	kith_definition_def(d, &def);
+	for (size_t at = 0; kith_text_next(def.tags, &at, &key);)
+		tags++;
+	for (size_t at = 0; def.meta.len > 0 && kith_tag_next(def.meta, &at, &key, &value);)
+		keys++;
+	return bytes <= KITH_SERVICE_WORDS_MAX && tags + checked <= PAIRS_MAX && keys < PAIRS_MAX;
 }
 
 static int read_deregister_after(struct reading *g, struct kith_value map)
@@ -445,6 +476,8 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 		rc = read_warning_weight(&g, map);
 	if (rc == 0)
 		rc = read_text(&g, map, "ignored", 0, KITH_IGNORED_MAX, d.ignored);
+	if (rc == 0 && !has_room_for_checked_tags(&d))
+		rc = too_big(&g);
 	if (rc == 0)
 		kith_definition_copy(out, &d);
 	return rc;

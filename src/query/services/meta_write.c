@@ -27,29 +27,40 @@ static uint32_t copy_pairs(struct kith_writer *w, struct kith_bytes meta, const 
 	return count;
 }
 
-/* The keys stay sorted, so that the definition compares equal after a restart. */
-bool kith_meta_put(struct kith_definition *d, const char *key, const char *value)
+/* The keys stay sorted, so that a definition compares equal after a restart. */
+bool kith_meta_set(struct kith_bytes *meta, uint8_t *room, size_t size, const char *key,
+		   const char *value)
 {
-	const size_t start = (size_t)d->addrs_len + d->ports_len + d->tags_len;
-	const struct kith_bytes meta = {d->values + start, d->meta_len};
 	struct kith_writer w;
 	struct kith_buf buf;
 	uint32_t keys;
 	bool fits;
 
-	kith_buf_init(&buf, &kith_alloc_libc, sizeof(d->values) - start);
+	kith_buf_init(&buf, &kith_alloc_libc, size);
 	kith_write_init(&w, &kith_form_msgpack, &buf);
 	kith_write_map(&w);
-	keys = copy_pairs(&w, meta, key, false);
-	kith_write_key_text(&w, key, value);
-	keys += 1 + copy_pairs(&w, meta, key, true);
+	keys = copy_pairs(&w, *meta, key, false);
+	if (value != NULL)
+		kith_write_key_text(&w, key, value);
+	keys += (value != NULL) + copy_pairs(&w, *meta, key, true);
 	kith_write_end(&w);
 	fits = kith_write_done(&w) && keys <= KITH_META_KEYS_MAX;
 	if (fits) {
-		memcpy(d->values + start, buf.p, buf.len);
-		d->meta_len = (uint16_t)buf.len;
+		memcpy(room, buf.p, buf.len);
+		*meta = (struct kith_bytes){room, buf.len};
 	}
 	kith_buf_fini(&buf);
+	return fits;
+}
+
+bool kith_meta_put(struct kith_definition *d, const char *key, const char *value)
+{
+	const size_t start = (size_t)d->addrs_len + d->ports_len + d->tags_len;
+	struct kith_bytes meta = {d->values + start, d->meta_len};
+	const bool fits =
+		kith_meta_set(&meta, d->values + start, sizeof(d->values) - start, key, value);
+
+	d->meta_len = (uint16_t)meta.len;
 	return fits;
 }
 

@@ -47,10 +47,6 @@ const struct kith_definition *kith_offers_find(const struct kith_offers *o, cons
 /* The i-th in the order of their ids; NULL after the last. */
 const struct kith_definition *kith_offers_at(const struct kith_offers *o, uint32_t i);
 
-/* What the node is told of one, its drain and its checks included; def borrows from the offer and v. */
-void kith_offers_def(const struct kith_offers *o, const struct kith_definition *offer,
-		     struct kith_verdict *v, struct kith_service_def *def);
-
 /* Returns true if the name or IP address is this host's. */
 typedef bool kith_own_test_f(void *ctx, const char *host);
 /* Without a test, only loopback, the member's name and its advertised addresses are this host's. */

@@ -101,12 +101,12 @@ static bool promote(struct kith_offers *o, kith_us now, uint32_t place)
 static void mark_new_run(const struct kith_offers *o, kith_us now,
 			 const struct kith_definition *offer)
 {
-	struct kith_service_def def;
-	struct kith_verdict v;
+	struct kith_published p;
 
-	kith_offers_def(o, offer, &v, &def);
-	def.note = "a new process has taken over";
-	if (def.health != KITH_SERVICE_CRITICAL && kith_node_service_put(o->node, now, &def) == 0)
+	kith_published_compose(o, offer, &p);
+	p.def.note = "a new process has taken over";
+	if (p.def.health != KITH_SERVICE_CRITICAL &&
+	    kith_node_service_put(o->node, now, &p.def) == 0)
 		(void)!kith_offers_tell(o, now, offer);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Puts the registrations into the directory while the node cannot sign them. */
 #include "directory/directory_in.h"
-#include "query/services/offers.h"
+#include "query/services/published.h"
 
 /* Lists the local node and its services, which the node has not signed yet. */
 static int scan_unsigned(struct kith_directory *d)
@@ -14,12 +14,13 @@ static int scan_unsigned(struct kith_directory *d)
 	rc = kith_listed_member_put(d, &self);
 	for (uint32_t i = 0; rc == 0 && (offer = kith_offers_at(d->local, i)) != NULL; i++) {
 		struct kith_service_def def;
-		struct kith_verdict verdict;
+		struct kith_published p;
 		struct kith_service s;
 
 		if (offer->catalog.is_twin)
 			continue;
-		kith_offers_def(d->local, offer, &verdict, &def);
+		kith_published_compose(d->local, offer, &p);
+		def = p.def;
 		s = (struct kith_service){
 			.owner = self.mid,
 			.self = true,

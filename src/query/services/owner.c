@@ -42,6 +42,14 @@ static bool is_check_number(const char *suffix)
 	       strspn(suffix + 1, "0123456789") == len - 1;
 }
 
+static bool is_tag_suffix(const char *suffix, const struct kith_check *check)
+{
+	const size_t len = strlen(KITH_CHECK_TAG_INFIX);
+
+	return kith_check_sets_tag(check) && strncmp(suffix, KITH_CHECK_TAG_INFIX, len) == 0 &&
+	       strcmp(suffix + len, check->tag) == 0;
+}
+
 static bool has_default_id(const struct kith_definition *d, const struct kith_check *check)
 {
 	static const char prefix[] = "service:";
@@ -49,7 +57,7 @@ static bool has_default_id(const struct kith_definition *d, const struct kith_ch
 	const size_t len = strlen(d->id);
 
 	return strncmp(check->id, prefix, strlen(prefix)) == 0 && strncmp(id, d->id, len) == 0 &&
-	       (id[len] == '\0' || is_check_number(id + len));
+	       (id[len] == '\0' || is_check_number(id + len) || is_tag_suffix(id + len, check));
 }
 
 /* An id that starts with @ is that of an external node in Consul's catalog. */

@@ -3,7 +3,7 @@
 #ifndef KITH_TESTS_OFFERS_FIXTURE_H
 #define KITH_TESTS_OFFERS_FIXTURE_H
 
-#include "query/services/offers.h"
+#include "query/services/published.h"
 #include "base/mem.h"
 #include "support/fake_node.h"
 #include <setjmp.h>

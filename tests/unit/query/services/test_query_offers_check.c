@@ -53,11 +53,10 @@ static kith_us run_next(enum kith_service_health health)
 
 static bool passes(const char *id)
 {
-	struct kith_service_def def;
-	struct kith_verdict v;
+	struct kith_published p;
 
-	kith_offers_def(offers, kith_offers_find(offers, id), &v, &def);
-	return def.health == KITH_SERVICE_PASSING;
+	kith_published_compose(offers, kith_offers_find(offers, id), &p);
+	return p.def.health == KITH_SERVICE_PASSING;
 }
 
 static void assert_published_only_as_critical(void)

@@ -34,12 +34,11 @@ static void offer_web(enum kith_check_kind kind, enum kith_service_health health
 
 static void assert_health(enum kith_service_health health, const char *note)
 {
-	struct kith_service_def def;
-	struct kith_verdict v;
+	struct kith_published p;
 
-	kith_offers_def(offers, kith_offers_find(offers, "web"), &v, &def);
-	assert_int_equal(def.health, health);
-	assert_non_null(strstr(def.note, note));
+	kith_published_compose(offers, kith_offers_find(offers, "web"), &p);
+	assert_int_equal(p.def.health, health);
+	assert_non_null(strstr(p.def.note, note));
 }
 
 /* Returns the listings in the five minutes that follow five quiet ones. */

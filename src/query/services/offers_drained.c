@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: ISC */
+/* Whether a service or the host is drained, and why. */
+#include "query/codec/calls.h"
+#include "query/services/offers_in.h"
+
+const char *kith_offer_drain_reason(const struct kith_definition *offer)
+{
+	if (offer->is_drained)
+		return offer->reason;
+	return offer->is_stopping ? KITH_DRAIN_STOPPING : NULL;
+}
+
+bool kith_offers_is_shutting_down(const struct kith_offers *o)
+{
+	return o->is_shutting_down;
+}
+
+bool kith_offers_is_drained(const struct kith_offers *o)
+{
+	return o->is_drained || o->is_shutting_down;
+}
+
+const char *kith_offers_drain_reason(const struct kith_offers *o)
+{
+	if (o->is_shutting_down && o->reason[0] == '\0')
+		return KITH_DRAIN_SHUTTING_DOWN;
+	return kith_offers_is_drained(o) ? o->reason : NULL;
+}

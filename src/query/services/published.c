@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/published.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "directory/directory.h"
+#include "directory/weights.h"
+#include "query/services/meta_write.h"
+#include "query/services/offers_in.h"
+
+#include <string.h>
+
+/* The inputs of one record's tags and meta. */
+struct sources {
+	const struct kith_offers *offers;
+	const struct kith_definition *offer;
+	enum kith_extent extent;
+};
+
+/* --- tags --- */
+
+struct tag_list {
+	struct kith_bytes all[KITH_META_KEYS_MAX];
+	uint32_t count;
+	bool is_cut;
+};
+
+/* A tag that has a check follows the check, whoever else gives it. DNS ignores the case of a tag. */
+static bool is_denied(const struct sources *s, struct kith_bytes tag)
+{
+	const struct kith_definition *d = s->offer;
+
+	for (const struct kith_check *c = d->checks; c < d->checks + d->check_count; c++)
+		if (kith_check_sets_tag(c) && kith_fold_compare(tag, kith_bytes_of(c->tag)) == 0 &&
+		    !kith_checks_grant_tag(s->offers->checks, d->id, c))
+			return true;
+	return false;
+}
+
+static void add_tag(struct tag_list *tags, const struct sources *s, struct kith_bytes tag)
+{
+	if (is_denied(s, tag))
+		return;
+	for (uint32_t i = 0; i < tags->count; i++)
+		if (kith_bytes_equal(tags->all[i], tag))
+			return;
+	if (tags->count < KITH_META_KEYS_MAX)
+		tags->all[tags->count++] = tag;
+	else
+		tags->is_cut = true;
+}
+
+static bool pack_tags(const struct tag_list *tags, struct kith_published *p)
+{
+	struct kith_writer w;
+	struct kith_buf buf;
+	bool fits;
+
+	kith_buf_init(&buf, &kith_alloc_libc, sizeof(p->tags));
+	kith_write_init(&w, &kith_form_msgpack, &buf);
+	kith_write_array(&w);
+	for (uint32_t i = 0; i < tags->count; i++)
+		kith_write_textn(&w, (const char *)tags->all[i].p, tags->all[i].len);
+	kith_write_end(&w);
+	fits = kith_write_done(&w) && !tags->is_cut;
+	if (fits) {
+		memcpy(p->tags, buf.p, buf.len);
+		p->def.tags = (struct kith_bytes){p->tags, buf.len};
+	}
+	kith_buf_fini(&buf);
+	return fits;
+}
+
+static bool set_tags(const struct sources *s, struct kith_published *p)
+{
+	const struct kith_definition *d = s->offer;
+	struct tag_list tags = {.count = 0};
+	struct kith_bytes tag;
+
+	for (size_t at = 0; kith_text_next(p->def.tags, &at, &tag);)
+		add_tag(&tags, s, tag);
+	for (uint32_t i = 0; s->extent != KITH_EXTENT_BARE && i < d->check_count; i++)
+		if (kith_check_sets_tag(&d->checks[i]))
+			add_tag(&tags, s, kith_bytes_of(d->checks[i].tag));
+	return pack_tags(&tags, p);
+}
+
+/* --- meta --- */
+
+static bool set_pair(struct kith_published *p, const char *key, const char *value)
+{
+	return kith_meta_set(&p->def.meta, p->meta, sizeof(p->meta), key, value);
+}
+
+static bool list_checked_tags(const struct kith_definition *d, struct kith_published *p)
+{
+	char list[KITH_CHECKS_MAX * (KITH_CHECK_TAG_MAX + 1)];
+	struct kith_text t;
+
+	kith_text_init(&t, list, sizeof(list));
+	for (uint32_t i = 0; i < d->check_count; i++) {
+		bool is_listed = !kith_check_sets_tag(&d->checks[i]);
+
+		for (uint32_t k = 0; k < i; k++)
+			is_listed |= strcmp(d->checks[k].tag, d->checks[i].tag) == 0;
+		kith_text_str(&t, !is_listed && t.len > 0 ? "," : "");
+		kith_text_str(&t, !is_listed ? d->checks[i].tag : "");
+	}
+	return t.len == 0 || set_pair(p, KITH_CHECKED_TAGS_KEY, list);
+}
+
+static bool set_meta(const struct sources *s, struct kith_published *p)
+{
+	return s->extent == KITH_EXTENT_BARE || list_checked_tags(s->offer, p);
+}
+
+/* --- tags and meta together --- */
+
+static bool has_tag_check(const struct kith_definition *d)
+{
+	for (uint32_t i = 0; i < d->check_count; i++)
+		if (kith_check_sets_tag(&d->checks[i]))
+			return true;
+	return false;
+}
+
+/* Returns KITH_ETOOBIG or KITH_EFULL if the node would refuse the result for its size. */
+static int set_words(const struct sources *s, struct kith_published *p)
+{
+	uint32_t records = 0;
+	int rc;
+
+	if (!set_tags(s, p) || !set_meta(s, p))
+		return KITH_ETOOBIG;
+	rc = kith_node_service_check(s->offers->node, &p->def, &records);
+	return rc == KITH_ETOOBIG || rc == KITH_EFULL ? rc : 0;
+}
+
+static void set_words_that_fit(struct sources s, struct kith_published *p)
+{
+	const struct kith_service_def given = p->def;
+
+	while (set_words(&s, p) != 0 && s.extent != KITH_EXTENT_BARE) {
+		p->def = given;
+		p->extent = ++s.extent;
+	}
+}
+
+/* --- health and drain --- */
+
+/* The worst of the definition, the service's checks and the host's checks. */
+static void set_checked_health(const struct kith_offers *o, const struct kith_definition *offer,
+			       struct kith_published *p)
+{
+	struct kith_verdict of_host, *v = &p->verdict;
+
+	if (!kith_checks_verdict(o->checks, offer->id, v))
+		*v = (struct kith_verdict){.health = KITH_SERVICE_PASSING};
+	if (kith_checks_verdict(o->checks, "", &of_host) && of_host.health > v->health)
+		*v = of_host;
+	if (v->health > p->def.health) {
+		p->def.health = v->health;
+		p->def.note = v->note[0] != '\0' ? v->note : NULL;
+	}
+	/* This note makes the checker abstain, also if its initial health is passing. */
+	if (v->is_guess && v->health == p->def.health &&
+	    kith_meta_has_mark(p->def.meta, KITH_META_EXTERNAL))
+		p->def.note = KITH_CHECKS_UNCHECKED;
+}
+
+static void set_fault(const struct kith_definition *offer, struct kith_service_def *def)
+{
+	const char *fault =
+		offer->obstacle != 0 ? "not published; see kith status" : offer->sockets.fault;
+
+	if (fault == NULL)
+		return;
+	def->health = KITH_SERVICE_CRITICAL;
+	def->note = fault;
+}
+
+static void set_drain(const struct kith_offers *o, const struct kith_definition *offer,
+		      struct kith_service_def *def)
+{
+	const char *reason = kith_offer_drain_reason(offer);
+
+	if (reason == NULL)
+		reason = kith_offers_drain_reason(o);
+	def->maintenance = reason != NULL;
+	if (reason != NULL && reason[0] != '\0')
+		def->note = reason;
+	else if (o->is_shutting_down)
+		def->note = KITH_DRAIN_SHUTTING_DOWN;
+}
+
+/* --- the whole --- */
+
+static void set_definition(const struct kith_offers *o, const struct kith_definition *offer,
+			   struct kith_published *p)
+{
+	p->extent = KITH_EXTENT_WHOLE;
+	kith_definition_def(offer, &p->def);
+	p->def.addrs = kith_offers_addrs(o, offer);
+	kith_twin_lend_tags(o, offer, &p->def);
+}
+
+void kith_published_compose(const struct kith_offers *o, const struct kith_definition *offer,
+			    struct kith_published *out)
+{
+	const struct sources s = {.offers = o, .offer = offer};
+	struct kith_service_def *def = &out->def;
+
+	set_definition(o, offer, out);
+	if (has_tag_check(offer))
+		set_words_that_fit(s, out);
+	set_checked_health(o, offer, out);
+	set_fault(offer, def);
+	if (def->health == KITH_SERVICE_WARNING)
+		def->weight =
+			kith_weights_of(def->meta, (struct kith_weights){0, def->weight}).warning;
+	set_drain(o, offer, def);
+}
