@@ -39,6 +39,11 @@ uint64_t kith_hub_list_number(const struct kith_hub_list *l)
 	return l->len > 0 ? kith_get_u64(l->bytes + KITH_HUB_LIST_NUMBER_AT) : 0;
 }
 
+bool kith_hub_list_is_converted(const struct kith_hub_list *l)
+{
+	return kith_hub_list_number(l) >= KITH_HUB_LIST_CONVERTED;
+}
+
 bool kith_hub_list_precedes(const struct kith_hub_list *a, const struct kith_hub_list *b)
 {
 	return a->len > 0 && memcmp(a->bytes, b->bytes, KITH_HUB_LIST_NUMBER_AT) == 0 &&

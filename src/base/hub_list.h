@@ -20,6 +20,10 @@ enum {
 	KITH_HUB_LIST_MAX = KITH_HUB_LIST_HEAD + KITH_HUB_TEXT_MAX + KITH_HUB_LIST_SIG
 };
 
+/* The numbers of a cluster that began as a full mesh start here, which tells its members to keep the
+ * groups of their zones. Every release signs a higher number next, and so keeps that mark. */
+#define KITH_HUB_LIST_CONVERTED (UINT64_C(1) << 62)
+
 /* A list with a valid layout, or none. Its signature may be false. */
 struct kith_hub_list {
 	uint16_t len; /* 0: there is none */
@@ -38,6 +42,8 @@ bool kith_hub_list_eq(const struct kith_hub_list *a, const struct kith_hub_list 
 bool kith_hub_list_precedes(const struct kith_hub_list *a, const struct kith_hub_list *b);
 /* Returns 0 for an empty list. */
 uint64_t kith_hub_list_number(const struct kith_hub_list *l);
+/* Returns whether the number has the mark KITH_HUB_LIST_CONVERTED. */
+bool kith_hub_list_is_converted(const struct kith_hub_list *l);
 /* Returns `out`, which holds all seeds; "" for an empty list. */
 const char *kith_hub_list_text(const struct kith_hub_list *l, char out[KITH_HUB_TEXT_MAX + 1]);
 /* Walks the seeds. Start with *at = 0. */

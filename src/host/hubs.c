@@ -166,6 +166,18 @@ void kith_hubs_restore(struct kith_hubs *h, struct kith_report *r)
 	}
 }
 
+bool kith_hubs_are_stored(const struct kith_idfile *id, const struct kith_state *state)
+{
+	struct kith_report ignored = {0};
+	struct kith_hubs_file f;
+	const bool are_stored =
+		id->hubs.len > 0 ||
+		(state != NULL && kith_hubs_file_read(state, &f, &ignored) == KITH_FILE_OK);
+
+	kith_report_clear(&ignored);
+	return are_stored;
+}
+
 void kith_hubs_add_stored(struct kith_seeds_list *to, const struct kith_idfile *id,
 			  const struct kith_state *state)
 {
@@ -246,7 +258,7 @@ static bool drop_former(struct kith_hubs *h)
 	return h->lingering_count < before;
 }
 
-/* The node refuses the list in a full mesh, or if it has a newer one. */
+/* The node refuses the list if its mesh must stay full, or if it has a newer one. */
 void kith_hubs_offer(struct kith_hubs *h, const struct kith_idfile *id)
 {
 	if (id->hubs.len > 0)

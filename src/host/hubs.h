@@ -2,6 +2,7 @@
 /*
  * host/hubs.h: gives the node its seeds, and in a partial mesh follows the signed list of hubs.
  *
+ * - A first list converts a full mesh, and the stored list selects the partial mesh at each start.
  * - The list replaces the seeds of the identity file, but not the configured ones.
  * - The former hubs stay seeds until a hub of the new list has answered this host, so a mistyped
  *   list strands nobody.
@@ -65,6 +66,9 @@ void kith_hubs_offer(struct kith_hubs *h, const struct kith_idfile *id);
 /* Call it in every turn. A partial mesh has a turn in each period, so this needs no deadline. */
 void kith_hubs_tick(struct kith_hubs *h);
 
+/* Returns whether a member's files have signed hubs, which select the partial mesh unless a setting
+ * chooses the mesh. `state` may be NULL. */
+bool kith_hubs_are_stored(const struct kith_idfile *id, const struct kith_state *state);
 /* Adds the seeds and hubs of a member's files. `state` may be NULL. */
 void kith_hubs_add_stored(struct kith_seeds_list *to, const struct kith_idfile *id,
 			  const struct kith_state *state);

@@ -38,7 +38,7 @@ static int adopt(struct kith_node *n, struct kith_bytes bytes, bool is_stored)
 {
 	struct kith_hub_list l;
 
-	if (!kith_mesh_is_partial(n))
+	if (!kith_mesh_is_partial(n) && !kith_mesh_may_convert(n))
 		return KITH_ESTATE;
 	if (!kith_hub_list_read(&l, bytes))
 		return KITH_EMALFORMED;
@@ -48,6 +48,9 @@ static int adopt(struct kith_node *n, struct kith_bytes bytes, bool is_stored)
 		return KITH_EREPLAY;
 	if (!kith_hub_list_verify(&l, &n->cid))
 		return KITH_EAUTH;
+	if (!kith_mesh_is_partial(n) && !kith_mesh_convert(n))
+		return KITH_ENOMEM;
+	kith_mesh_keep_groups(n, kith_hub_list_is_converted(&l));
 	n->signed_hubs->list = l;
 	n->own->body.hubs = kith_hub_list_bytes(&n->signed_hubs->list);
 	n->own->body.follows_hubs = false;
@@ -107,7 +110,11 @@ void kith_hubs_confirm(struct kith_node *n)
 
 void kith_hubs_on_record(struct kith_node *n, const struct kith_member_body *body)
 {
-	if (body->hubs.len > 0 && !is_held(n, body->hubs) && adopt(n, body->hubs, false) == 0)
+	if (body->hubs.len == 0)
+		return;
+	if (!kith_mesh_is_partial(n))
+		n->signed_hubs->is_offered = true;
+	else if (!is_held(n, body->hubs) && adopt(n, body->hubs, false) == 0)
 		sign_after(n, CONFIRMATION_PERIODS);
 }
 
@@ -124,18 +131,54 @@ enum kith_hubs_state kith_hubs_state_of(const struct kith_node *n,
 	return body->follows_hubs ? KITH_HUBS_FOLLOWED : KITH_HUBS_PENDING;
 }
 
-/* An heir's list may have arrived before the retirement that entitles the heir. */
 static void search_records(struct kith_node *n)
 {
-	if (n->signed_hubs->trust_digest == n->words->sum)
-		return;
 	n->signed_hubs->trust_digest = n->words->sum;
 	for (uint32_t i = 0; i < n->peers->count; i++)
 		kith_hubs_on_record(n, &kith_ring_at(n, i)->record->body);
 }
 
+/* After a return to a full mesh, the record of a dead host still has its list. */
+static bool is_known_to_run(const struct kith_peer *p)
+{
+	return kith_peer_is_up(p) && (p->heard_session || p->is_reached);
+}
+
+/* One signature is checked in a period. The walk starts at random, so a false list hides no other. */
+static void convert_if_offered(struct kith_node *n)
+{
+	const uint32_t count = n->peers->count;
+	uint32_t start;
+
+	if (!n->signed_hubs->is_offered || !kith_mesh_may_convert(n) || n->own->is_over)
+		return;
+	n->signed_hubs->is_offered = false;
+	start = kith_rng_below(&n->rng, count);
+	for (uint32_t i = 0; i < count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, (start + i) % count);
+		const struct kith_bytes list = p->record->body.hubs;
+		int error;
+
+		n->signed_hubs->is_offered |= list.len > 0;
+		if (list.len == 0 || !is_known_to_run(p))
+			continue;
+		error = adopt(n, list, false);
+		if (error == 0) {
+			sign_after(n, CONFIRMATION_PERIODS);
+			search_records(n); /* another member may have a newer list */
+		}
+		if (error != KITH_EMALFORMED && error != KITH_ECERT)
+			return;
+	}
+}
+
 void kith_hubs_on_period(struct kith_node *n)
 {
-	search_records(n);
+	convert_if_offered(n);
+	if (!kith_mesh_is_partial(n))
+		return;
+	/* An heir's list may have arrived before the retirement that entitles the heir. */
+	if (n->signed_hubs->trust_digest != n->words->sum)
+		search_records(n);
 	sign_if_due(n);
 }

@@ -12,6 +12,7 @@ static enum kith_link_state next_state(enum kith_link_state state, enum kith_lin
 	} transitions[] = {
 		{KITH_LINK_RELAYED, KITH_ON_GREET, KITH_LINK_GREETING},
 		{KITH_LINK_RELAYED, KITH_ON_DATAGRAM, KITH_LINK_INBOUND},
+		{KITH_LINK_RELAYED, KITH_ON_CONVERSION, KITH_LINK_DIRECT},
 		{KITH_LINK_LAPSED, KITH_ON_GREET, KITH_LINK_GREETING},
 		{KITH_LINK_LAPSED, KITH_ON_DATAGRAM, KITH_LINK_INBOUND},
 		{KITH_LINK_GREETING, KITH_ON_DATAGRAM, KITH_LINK_HEARD},
@@ -37,6 +38,15 @@ static enum kith_link_state next_state(enum kith_link_state state, enum kith_lin
 		if (transitions[i].from == state && transitions[i].on == event)
 			return transitions[i].to;
 	return state;
+}
+
+void kith_mesh_init_link(struct kith_node *n, const struct kith_peer *p)
+{
+	*kith_mesh_link(n, p) = (struct kith_mesh_link){.pinged_at = KITH_NEVER,
+							.ping_due_at = KITH_NEVER,
+							.greet_at = KITH_NEVER,
+							.unanswered_at = KITH_NEVER,
+							.reported_turn = n->mesh->turn};
 }
 
 void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_link_event event)

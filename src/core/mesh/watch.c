@@ -7,6 +7,7 @@
 #include "core/mesh/state.h"
 
 #include "core/members/evidence.h"
+#include "core/members/zone.h"
 #include "core/trust/self.h"
 
 enum { DIFFERING_ACKS = 8, DIFFERING_RELAYED_PERIODS = 4 };
@@ -89,7 +90,7 @@ static bool needs_watching(const struct kith_node *n)
 	for (uint32_t i = 1; i < count; i++) {
 		const struct kith_peer *before = kith_ring_at(n, (own + count - i) % count);
 
-		if (kith_peer_is_up(before))
+		if (kith_peer_is_up(before) && kith_zone_is_in_circle(n, before))
 			return !kith_mesh_is_neighbour(n, before) || kith_mesh_is_quiet(n, before);
 	}
 	return false;
@@ -145,6 +146,8 @@ void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
 
 		l->ping_due_at = n->now + n->timing.probe_timeout +
 				 kith_us_max(least_us, kith_us_min(gap_us, l->ping_gap_us));
+		l->has_rhythm = kith_us_max(gap_us - l->ping_gap_us, l->ping_gap_us - gap_us) <
+				n->timing.period / 2;
 		l->ping_gap_us = gap_us;
 	}
 	l->pinged_at = n->now;

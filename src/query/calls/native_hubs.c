@@ -9,17 +9,26 @@
 
 enum { NAMES_MAX = 100 };
 
+/* A member of this group is in one of the others too. */
+static const enum kith_hubs_group too_old = KITH_HUBS_GROUP_COUNT;
+
+static bool is_in_group(const struct kith_node *node, const struct kith_member *m,
+			enum kith_hubs_group group)
+{
+	return group == too_old ? kith_hubs_is_too_old(m) : kith_hubs_group_of(node, m) == group;
+}
+
 static void write_group(struct kith_request *r, enum kith_hubs_group group)
 {
-	static const char *const keys[KITH_HUBS_GROUP_COUNT] = {"following", "waiting", "absent",
-								"unable"};
+	static const char *const keys[KITH_HUBS_GROUP_COUNT + 1] = {"following", "waiting",
+								    "absent", "unable", "too_old"};
 	struct kith_member m;
 	uint32_t count = 0;
 
 	kith_write_key_map(&r->w, keys[group]);
 	kith_write_key_array(&r->w, "names");
 	for (uint32_t cursor = 0; kith_node_members(r->s->host.node, &cursor, &m);)
-		if (kith_hubs_group_of(r->s->host.node, &m) == group && count++ < NAMES_MAX)
+		if (is_in_group(r->s->host.node, &m, group) && count++ < NAMES_MAX)
 			kith_write_text(&r->w, m.name);
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "count", count);
@@ -42,8 +51,8 @@ static void refuse(struct kith_request *r, int error)
 	const char *message = kith_strerror(error), *hint = NULL;
 
 	if (error == KITH_ESTATE) {
-		message = "this host runs a full mesh, which ignores signed hubs";
-		hint = "use a hub: --via root@HUB";
+		message = "this host has network.mesh = full, and so ignores signed hubs";
+		hint = "remove that setting, or use another member: --via root@MEMBER";
 	} else if (error == KITH_EREPLAY) {
 		message = "the cluster has a newer list of hubs";
 		hint = "use the current authority file, and check the clock";
@@ -58,6 +67,7 @@ void kith_native_hubs(struct kith_request *r)
 {
 	struct kith_node *node = r->s->host.node;
 	char hex[2 * KITH_HUB_LIST_MAX + 1];
+	struct kith_hub_list held;
 	struct kith_member self;
 	struct kith_bytes list;
 	struct kith_view view;
@@ -76,11 +86,14 @@ void kith_native_hubs(struct kith_request *r)
 	kith_reply_ok(r);
 	kith_write_key_text(&r->w, "list", hex);
 	kith_write_key_bool(&r->w, "is_partial", kith_node_mesh(node) == KITH_MESH_PARTIAL);
+	kith_write_key_bool(&r->w, "may_convert", kith_node_may_convert(node));
+	kith_write_key_bool(&r->w, "is_converted",
+			    kith_hub_list_read(&held, list) && kith_hub_list_is_converted(&held));
 	kith_write_key_bool(&r->w, "is_proven",
 			    kith_node_hubs_of(node, &self.mid) == KITH_HUBS_FOLLOWED);
 	kith_write_key_bool(&r->w, "may_be_cut_off", view.isolated || !view.joined);
 	kith_write_key_u64(&r->w, "running_hubs", count_running_hubs(node));
-	for (enum kith_hubs_group group = 0; group < KITH_HUBS_GROUP_COUNT; group++)
+	for (enum kith_hubs_group group = 0; group <= too_old; group++)
 		write_group(r, group);
 	kith_reply_end(r);
 }

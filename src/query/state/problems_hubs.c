@@ -10,19 +10,25 @@
 
 enum { NAMES_TEXT = 2 * KITH_NAME_MAX + 16, HINT_TEXT = KITH_ADDR_TEXT_MAX + 100 };
 
+enum { CONVERSION_PROTOCOL = 5 };
+
+bool kith_hubs_is_too_old(const struct kith_member *m)
+{
+	return m->proto_max < CONVERSION_PROTOCOL && m->status != KITH_STATUS_LEFT;
+}
+
 enum kith_hubs_group kith_hubs_group_of(const struct kith_node *node, const struct kith_member *m)
 {
 	const enum kith_hubs_state state = kith_node_hubs_of(node, &m->mid);
+	const bool is_running = m->status == KITH_STATUS_ALIVE || m->status == KITH_STATUS_SUSPECT;
 
 	if (m->status == KITH_STATUS_LEFT)
 		return KITH_HUBS_GROUP_COUNT;
 	if (state == KITH_HUBS_FOLLOWED)
 		return KITH_HUBS_GROUP_FOLLOWING;
-	if (state == KITH_HUBS_NONE)
+	if (state == KITH_HUBS_NONE && (is_running || kith_hubs_is_too_old(m)))
 		return KITH_HUBS_GROUP_UNABLE;
-	return m->status == KITH_STATUS_ALIVE || m->status == KITH_STATUS_SUSPECT
-		       ? KITH_HUBS_GROUP_WAITING
-		       : KITH_HUBS_GROUP_ABSENT;
+	return is_running ? KITH_HUBS_GROUP_WAITING : KITH_HUBS_GROUP_ABSENT;
 }
 
 /* The records show it, so a sleeping member is named too. */
@@ -185,11 +191,18 @@ void kith_problem_of_first_host(struct kith_condition *s)
 
 void kith_problems_of_hubs(struct kith_condition *s)
 {
-	if (kith_node_hubs(s->app->host.node).len == 0)
+	const struct kith_node *node = s->app->host.node;
+
+	/* A node that ignores lists has none, so each running member with a list is waiting. */
+	if (kith_node_mesh(node) == KITH_MESH_FULL && !kith_node_may_convert(node))
+		lagging_members(s, KITH_HUBS_GROUP_WAITING,
+				"signed hubs, but this host keeps a full mesh",
+				"to follow them, remove network.mesh = full and run kith reload");
+	if (kith_node_hubs(node).len == 0)
 		return;
 	lone_hub(s);
 	lagging_members(s, KITH_HUBS_GROUP_WAITING, "not reached the newest hubs yet", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_ABSENT, "been away since the hubs changed", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_UNABLE, "no signed hubs",
-			"check network.mesh on each such member");
+			"check network.mesh and the version on each such member");
 }

@@ -275,6 +275,71 @@ static void a_full_mesh_ignores_lists(void **state)
 	fix_end(&f);
 }
 
+static void start_full(struct fix *f, struct office *root)
+{
+	fix_setup(f);
+	kith_node_allow_conversion(f->n, true);
+	root_of(f, root);
+}
+
+/* The member answers all probes meanwhile. */
+static enum kith_mesh mesh_after_periods(struct fix *f, struct person *p)
+{
+	for (int i = 0; i < 30; i++) {
+		fix_run(f, f->n->timing.period / 10);
+		person_acks(f, p);
+		fix_forget(f);
+	}
+	return kith_node_mesh(f->n);
+}
+
+static void only_the_authority_converts_a_full_mesh(void **state)
+{
+	struct office root, delegate;
+	struct kith_hub_list l;
+	struct person x;
+	struct fix f;
+
+	(void)state;
+	start_full(&f, &root);
+	office_init(&delegate, 1);
+	person_init(&f, &x, 1);
+	assert_int_equal(vouch(&f, &root, &delegate, "*"), 0);
+	l = list_of(&f, &delegate, 5, "192.0.2.9");
+	carry(&f, &x, &l);
+	person_pair(&f, &x);
+	assert_int_equal(mesh_after_periods(&f, &x), KITH_MESH_FULL);
+	l = list_of(&f, &root, 5, "192.0.2.9");
+	l.bytes[KITH_HUB_LIST_NUMBER_AT] ^= 0x40;
+	carry(&f, &x, &l);
+	assert_int_equal(mesh_after_periods(&f, &x), KITH_MESH_FULL);
+	l.bytes[KITH_HUB_LIST_NUMBER_AT] ^= 0x40;
+	carry(&f, &x, &l);
+	assert_int_equal(mesh_after_periods(&f, &x), KITH_MESH_PARTIAL);
+	assert_int_equal(held(&f), 5);
+	assert_false(kith_mesh_has_groups(f.n));
+	assert_int_equal(announce(&f, &root, KITH_HUB_LIST_CONVERTED), 0);
+	assert_true(kith_mesh_has_groups(f.n));
+	fix_end(&f);
+}
+
+static void the_record_of_a_silent_member_converts_nobody(void **state)
+{
+	struct kith_hub_list l;
+	struct office root;
+	struct person x;
+	struct fix f;
+
+	(void)state;
+	start_full(&f, &root);
+	person_init(&f, &x, 1);
+	l = list_of(&f, &root, 5, "192.0.2.1");
+	carry(&f, &x, &l);
+	fix_run(&f, 3 * f.n->timing.period);
+	assert_int_equal(kith_node_mesh(f.n), KITH_MESH_FULL);
+	fix_end(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -288,6 +353,8 @@ int main(void)
 		cmocka_unit_test(one_record_repeats_and_confirms_a_list),
 		cmocka_unit_test(a_list_never_enlarges_the_largest_record),
 		cmocka_unit_test(a_full_mesh_ignores_lists),
+		cmocka_unit_test(only_the_authority_converts_a_full_mesh),
+		cmocka_unit_test(the_record_of_a_silent_member_converts_nobody),
 	};
 
 	return cmocka_run_group_tests_name("core/hubs", tests, NULL, NULL);
