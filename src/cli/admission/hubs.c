@@ -50,6 +50,17 @@ static enum kith_exit pass_failure(struct kith_cli *c, const struct kith_hub_cha
 
 /* --- the signer --- */
 
+/* Such a member would go on failing the hosts behind NAT, and naming their addresses. */
+static enum kith_exit refuse_old_members(struct kith_hub_change *x)
+{
+	char names[KITH_ROTATION_NAMES_TEXT];
+
+	return kith_cli_fail(&x->asking, KITH_EXIT_REFUSED, "too_old",
+			     "first upgrade every member, and forget those that are gone",
+			     "the version of %s is too old for a conversion; nothing changed",
+			     kith_rotation_names(&x->progress, "too_old", names));
+}
+
 static enum kith_exit find_cluster(struct kith_hub_change *x)
 {
 	struct kith_cli *c = &x->asking;
@@ -62,10 +73,16 @@ static enum kith_exit find_cluster(struct kith_hub_change *x)
 	if (ask(x, NULL) == KITH_EXIT_YES && is_reported(x, "is_partial"))
 		return KITH_EXIT_YES;
 	memset(&c->failure, 0, sizeof(c->failure));
+	x->is_conversion = is_reported(x, "may_convert") && count_of(x, "too_old") == 0;
+	if (x->is_conversion)
+		return KITH_EXIT_YES;
 	x->is_named |= x->view.file->hubs.len == 0; /* a first list would split the kinds of mesh */
-	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
-			     "first follow AN EXISTING CLUSTER in kith-networks(7)",
-			     "kithd runs a full mesh, or a release without signed hubs");
+	if (is_reported(x, "may_convert"))
+		return refuse_old_members(x);
+	return kith_cli_fail(
+		c, KITH_EXIT_REFUSED, "refused",
+		"on its host, remove that setting and run kith reload, or upgrade kithd",
+		"kithd has network.mesh = full, or is too old for a conversion; nothing changed");
 }
 
 enum kith_exit kith_hub_change_open(struct kith_cli *c, const struct kith_args *a,
@@ -76,6 +93,7 @@ enum kith_exit kith_hub_change_open(struct kith_cli *c, const struct kith_args *
 				   .login = kith_args_get(a, "via"),
 				   .socket = kith_args_get(a, "socket")};
 	x->is_named = x->ssh.login != NULL || x->ssh.socket != NULL;
+	x->is_mesh_given = kith_args_has(a, "mesh");
 	x->view = (struct kith_signer){.file = f, .only = &kith_signer_no_host};
 	if (x->ssh.login != NULL && kith_ssh_open(&x->asking, &x->ssh) != KITH_EXIT_YES)
 		return pass_failure(c, x);
@@ -109,12 +127,21 @@ static enum kith_exit refuse_signer(struct kith_cli *c, const struct kith_author
 		"%s may not sign the hubs", f->path);
 }
 
+/* kith init signs the first list of a partial mesh, so a file without one stems from a full mesh. Only
+ * a kithd can show that the operator has changed the mesh by hand meanwhile. */
+static bool began_as_full_mesh(const struct kith_hub_change *x, const struct kith_authority_file *f)
+{
+	return kith_hub_list_is_converted(&f->hubs) || is_reported(x, "is_converted") ||
+	       (f->hubs.len == 0 && !is_reported(x, "is_partial"));
+}
+
 enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_change *x,
 				       struct kith_authority_file *f, bool has_new_seeds)
 {
 	const struct kith_hub_list current = kith_signer_read_hubs(&x->view, &x->progress);
 	const uint64_t filed = kith_signer_filed_hubs_number(&x->view);
 	const bool is_outdated = kith_hub_list_number(&current) > filed;
+	uint64_t above = is_outdated ? kith_hub_list_number(&current) : filed;
 	enum kith_exit got;
 
 	x->is_signer = may_sign(x, f);
@@ -129,9 +156,11 @@ enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_chang
 	if (got != KITH_EXIT_YES ||
 	    (!is_outdated && kith_signer_owns_hubs(&x->view, &f->hubs) && kith_hubs_are_seeds(f)))
 		return got;
+	if (began_as_full_mesh(x, f) && above < KITH_HUB_LIST_CONVERTED)
+		above = KITH_HUB_LIST_CONVERTED;
 	got = kith_passphrase_open(c, f->path, f);
 	if (got == KITH_EXIT_YES)
-		got = kith_hubs_sign(c, f, is_outdated ? kith_hub_list_number(&current) : filed);
+		got = kith_hubs_sign(c, f, above);
 	return got == KITH_EXIT_YES ? kith_issued_add_hubs(c, f) : got;
 }
 
@@ -159,7 +188,11 @@ static enum kith_exit await_members(struct kith_hub_change *x, const struct kith
 	uint64_t most = 0;
 
 	while (count_of(x, "waiting") + count_of(x, "unable") > 0) {
-		const bool may_follow = is_reported(x, "is_proven") && count_of(x, "waiting") > 0;
+		/* A member has no list until it has converted and signed a record. */
+		const bool may_follow =
+			x->is_conversion || (is_reported(x, "is_proven") &&
+					     (count_of(x, "waiting") > 0 ||
+					      count_of(x, "unable") > count_of(x, "too_old")));
 		const int64_t patience_ms = x->asking.timeout_given ? x->asking.timeout_ms
 					    : may_follow	    ? PATIENCE_MS
 								    : OWN_PATIENCE_MS;
@@ -224,6 +257,30 @@ static bool may_stop_former(const struct kith_hub_change *x)
 	return do_members_follow(x) && x->unlisted.count == 0;
 }
 
+bool kith_hub_change_is_incomplete(const struct kith_hub_change *x)
+{
+	if (!x->is_published || !x->is_mesh_given || !is_reported(x, "is_converted"))
+		return false;
+	return count_of(x, "unable") > 0 ||
+	       (x->is_conversion &&
+		(count_of(x, "waiting") > 0 || is_reported(x, "may_be_cut_off")));
+}
+
+static void report_conversion(struct kith_cli *c, const struct kith_hub_change *x)
+{
+	if (count_of(x, "unable") > 0)
+		kith_cli_say(c, "A member keeps its full mesh while it has network.mesh = full, or "
+				"runs 1.7.0.");
+	if (kith_hub_change_is_incomplete(x))
+		kith_cli_say(c, "The conversion is not complete. Repeat this command to see its "
+				"progress.");
+	else if (count_of(x, "absent") + x->unlisted.count > 0)
+		kith_cli_say(c, "The running members have a partial mesh now. The others convert "
+				"when they return.");
+	else
+		kith_cli_say(c, "The cluster has a partial mesh now.");
+}
+
 static bool lacks_second_hub(const struct kith_hub_change *x)
 {
 	return x->view.file->seed_count > 1 &&
@@ -252,7 +309,9 @@ static void report(struct kith_cli *c, struct kith_hub_change *x)
 		kith_cli_say(
 			c,
 			"Only one hub runs at these addresses. Check the others in kith status.");
-	if (may_stop_former(x))
+	if (x->is_conversion || kith_hub_change_is_incomplete(x))
+		report_conversion(c, x);
+	else if (may_stop_former(x))
 		kith_cli_say(c, "The former hubs may stop now.");
 	else if (is_alone(x))
 		kith_cli_say(c,

@@ -5,7 +5,7 @@
  *	open -> prepare -> (the caller writes the file) -> publish -> close
  *
  * The kithd is optional, because all hubs may be lost. The next host that is admitted then brings
- * the list into the cluster.
+ * the list into the cluster. A first list converts a full mesh.
  */
 #ifndef KITH_CLI_HUBS_H
 #define KITH_CLI_HUBS_H
@@ -20,7 +20,9 @@ struct kith_hub_change {
 	struct kith_signer view;
 	struct kith_reply progress; /* the last answer to kith.hubs */
 	bool is_named;		    /* the kithd must take the list, as with --via or --socket */
-	bool has_kithd;		    /* a kithd of this cluster, with a partial mesh, has answered */
+	bool has_kithd;		    /* a kithd of this cluster has answered, and takes lists */
+	bool is_mesh_given; /* by --mesh, so the operator expects a partial mesh everywhere */
+	bool is_conversion; /* kithd had a full mesh */
 	struct kith_unlisted unlisted;
 	bool is_published;
 	bool is_signer; /* the file may sign hubs */
@@ -37,6 +39,8 @@ enum kith_exit kith_hub_change_prepare(struct kith_cli *c, struct kith_hub_chang
  * REFUSED: another list has replaced it meanwhile. */
 enum kith_exit kith_hub_change_publish(struct kith_cli *c, struct kith_hub_change *x,
 				       const struct kith_hub_list *list);
+/* Returns whether the command was to convert the cluster, and cannot show that it has. */
+bool kith_hub_change_is_incomplete(const struct kith_hub_change *x);
 void kith_hub_change_write(struct kith_hub_change *x, struct kith_answer *an);
 void kith_hub_change_close(struct kith_hub_change *x);
 

@@ -156,6 +156,8 @@ enum kith_exit kith_seeds_run(struct kith_cli *c, const struct kith_args *a)
 		got = announce(x);
 	if (got == KITH_EXIT_YES && c->json)
 		got = print_json(x, is_change);
+	if (got == KITH_EXIT_YES && kith_hub_change_is_incomplete(&x->hubs))
+		got = KITH_EXIT_NO;
 	kith_hub_change_close(&x->hubs);
 	kith_authority_wipe(&x->file);
 	free(x);

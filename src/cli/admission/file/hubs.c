@@ -41,7 +41,8 @@ bool kith_hubs_are_seeds(const struct kith_authority_file *f)
 
 enum kith_exit kith_hubs_sign(struct kith_cli *c, struct kith_authority_file *f, uint64_t above)
 {
-	const uint64_t now_ms = kith_admit_unix_ms();
+	const uint64_t by_clock = kith_admit_unix_ms() +
+				  (above >= KITH_HUB_LIST_CONVERTED ? KITH_HUB_LIST_CONVERTED : 0);
 	char seeds[KITH_HUB_TEXT_MAX + 1];
 	struct kith_identity signer;
 	struct kith_cid cid;
@@ -57,8 +58,9 @@ enum kith_exit kith_hubs_sign(struct kith_cli *c, struct kith_authority_file *f,
 			"the hubs have more than %d characters together", KITH_HUB_TEXT_MAX);
 	kith_cid_make(&cid, f->cluster);
 	got = kith_admit_unlock(c, f, &signer);
-	if (got == KITH_EXIT_YES && !kith_hub_list_sign(&f->hubs, &signer, &cid,
-							now_ms > above ? now_ms : above + 1, seeds))
+	if (got == KITH_EXIT_YES &&
+	    !kith_hub_list_sign(&f->hubs, &signer, &cid, by_clock > above ? by_clock : above + 1,
+				seeds))
 		got = kith_cli_fail(
 			c, KITH_EXIT_REFUSED, "refused",
 			"replace this authority; see kith-recovery(7)",
