@@ -78,6 +78,7 @@ static void restore(struct cluster_node *n)
 	const kith_us now = cluster_clock(n->cluster, n->index);
 	struct hubs_file *f = n->hubs;
 
+	kith_node_allow_conversion(n->node, true);
 	if (f == NULL)
 		return;
 	f->lingering = 0;
@@ -121,7 +122,7 @@ static void follow(struct cluster_node *n)
 
 /* --- the operator --- */
 
-void cluster_sign_hubs(struct cluster *c, uint64_t hubs)
+static void sign(struct cluster *c, uint64_t hubs, uint64_t number)
 {
 	char seeds[KITH_HUB_TEXT_MAX + 1] = "";
 	struct kith_identity signer;
@@ -135,8 +136,7 @@ void cluster_sign_hubs(struct cluster *c, uint64_t hubs)
 					len > 0 ? " " : "", k);
 	kith_cid_make(&cid, c->cluster_name);
 	is_signed = kith_identity_init(&signer, c->authority_seed) == 0 &&
-		    kith_hub_list_sign(&c->hubs, &signer, &cid, kith_hub_list_number(&c->hubs) + 1,
-				       seeds);
+		    kith_hub_list_sign(&c->hubs, &signer, &cid, number, seeds);
 	assert(is_signed);
 	c->on_start = restore;
 	c->before_tick = follow;
@@ -144,6 +144,29 @@ void cluster_sign_hubs(struct cluster *c, uint64_t hubs)
 		if (c->nodes[i].starts == 0 && c->nodes[i].hubs == NULL)
 			*file_of(&c->nodes[i]) =
 				(struct hubs_file){.newest = c->hubs, .former = hubs};
+}
+
+void cluster_sign_hubs(struct cluster *c, uint64_t hubs)
+{
+	sign(c, hubs, kith_hub_list_number(&c->hubs) + 1);
+}
+
+void cluster_sign_conversion(struct cluster *c, uint64_t hubs)
+{
+	sign(c, hubs, KITH_HUB_LIST_CONVERTED);
+	c->opts.is_mesh_partial = true;
+	for (uint32_t i = 0; i < c->count; i++)
+		if (c->nodes[i].node != NULL)
+			kith_node_allow_conversion(c->nodes[i].node, true);
+}
+
+enum kith_mesh cluster_mesh_at_start(const struct cluster_node *n)
+{
+	const struct cluster *c = n->cluster;
+	const bool is_partial =
+		kith_hub_list_is_converted(&c->hubs) ? n->hubs != NULL : c->opts.is_mesh_partial;
+
+	return is_partial ? KITH_MESH_PARTIAL : KITH_MESH_FULL;
 }
 
 int cluster_publish_hubs(struct cluster *c, uint32_t i)
