@@ -20,6 +20,7 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"log", NULL, "print each plan, fault and result"},
 	{"trace", NULL, "also print every decision of every node"},
 	{"partial", NULL, "run a partial mesh, with stars and NAT"},
+	{"convert", NULL, "let signed hubs convert the full mesh during the faults"},
 	{"same-key", NULL, "leave out the rotations of the cluster key"},
 	{"one-link", NULL, "leave out the offices with links of their own, and the steady churn"},
 	{"life", NULL, "run only the second half: restarts, clock steps, expiry and expulsion"},
@@ -42,13 +43,14 @@ struct order {
 	kith_us at_most;
 	bool tells;
 	struct look look;
-	bool is_clear, keeps_key, has_one_link, is_only_life, lacks_readiness, is_partial;
+	bool is_clear, keeps_key, has_one_link, is_only_life, lacks_readiness, is_partial, converts;
 };
 
 static bool read_order(const struct sim_args *a, struct order *o)
 {
 	o->is_clear = sim_args_has(a, "clear");
 	o->is_partial = sim_args_has(a, "partial");
+	o->converts = sim_args_has(a, "convert");
 	o->keeps_key = sim_args_has(a, "same-key");
 	o->has_one_link = sim_args_has(a, "one-link");
 	o->is_only_life = sim_args_has(a, "life");
@@ -77,6 +79,8 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 				o->seconds);
 	if (o->is_partial)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --partial");
+	if (o->converts)
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --convert");
 	if (o->keeps_key)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --same-key");
 	if (o->has_one_link)
@@ -89,7 +93,7 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	if (o->is_partial)
 		plan.hubs = 1 + (plan.hosts > 2 && seed % 2 == 0);
 	else
-		plan.gaps[SWARM_HUBS] = 0;
+		plan.gaps[SWARM_HUBS] = o->converts ? plan.faults_for / 3 : 0;
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
 	plan.has_readiness = !o->lacks_readiness;

@@ -11,7 +11,7 @@ refuted=''
 actions='hosts seed profile addresses limits zone weather zone-weather path-weather link boot start join crash
 	power-off restart keep leave announce forget authority admit share vouch revoke retire tag offer withdraw
 	event disk clock drift pause resume proxy cpu move clog cut-off reconnect deafen mute cut cut-one-way
-	mesh star nat forward firewall cut-udp stall mend partition heal insider run mark allow'
+	mesh convert star nat forward firewall cut-udp stall mend partition heal insider run mark allow'
 
 # play 'STATEMENT; ...': runs a scenario of three hosts, which may end with some of them down.
 play() { echo "remains down all; $1" | tr ';' '\n' | "$sim" run --clear - 2>&1; }
@@ -36,6 +36,7 @@ web='boot; offer all web 80; run 5s'
 refute 'start all' 'agree within 1s' 'every host sees every host alive'
 refute 'boot; partition n00; tag n00 a b; run 100ms' 'agree within 100ms' 'the same view digest'
 refute 'start n00; join n00 through n01' 'joined n00 within 1s' 'the hosts have joined'
+refute 'boot; cut-off n02; convert n00 hubs n00' 'converted all within 10s' 'follow the signed hubs'
 refute 'start n01' 'exited n00 within 1s' 'n00 has never run'
 refute 'boot; crash n00' 'wait n00 failed after 1m within 2m' 'earlier than'
 refute 'boot; mark; run 2s' 'wait n00 alive within 1s of mark' 'has passed'

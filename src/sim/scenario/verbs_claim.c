@@ -9,6 +9,7 @@
 #include "sim/world/user_events.h"
 
 #include <inttypes.h>
+#include <kith/mesh.h>
 #include <string.h>
 
 typedef const struct scenario_value value;
@@ -49,6 +50,25 @@ static bool have_joined(struct cluster *c, void *arg)
 void scenario_run_joined(struct scenario *s, const struct scenario_value *v)
 {
 	cluster_wait(s->cluster, v[1].us, have_joined, (void *)(uintptr_t)v, "the hosts have joined");
+}
+
+static bool have_converted(struct cluster *c, void *arg)
+{
+	const struct scenario_value *v = arg;
+
+	for (uint32_t i = 0; i < v->host_count; i++) {
+		const struct cluster_node *n = &c->nodes[v->hosts[i]];
+
+		if (n->node == NULL || kith_node_hubs_of(n->node, &n->mid) != KITH_HUBS_FOLLOWED)
+			return false;
+	}
+	return true;
+}
+
+void scenario_run_converted(struct scenario *s, const struct scenario_value *v)
+{
+	cluster_wait(s->cluster, v[1].us, have_converted, (void *)(uintptr_t)v,
+		     "the hosts follow the signed hubs");
 }
 
 static bool have_exited(struct cluster *c, void *arg)

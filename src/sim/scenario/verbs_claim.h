@@ -10,6 +10,7 @@
 
 void scenario_run_run(struct scenario *s, const struct scenario_value *v);
 void scenario_run_joined(struct scenario *s, const struct scenario_value *v);
+void scenario_run_converted(struct scenario *s, const struct scenario_value *v);
 void scenario_run_exited(struct scenario *s, const struct scenario_value *v);
 void scenario_run_agree(struct scenario *s, const struct scenario_value *v);
 void scenario_run_is(struct scenario *s, const struct scenario_value *v);

@@ -2,6 +2,7 @@
 #include "sim/scenario/verbs_trust.h"
 
 #include "sim/world/authorities.h"
+#include "sim/world/hubs.h"
 #include "sim/world/report.h"
 
 #include <string.h>
@@ -117,4 +118,25 @@ void scenario_run_retire(scn *s, value *v)
 		need(s, v[1].hosts[i]);
 		done(s, v[1].hosts[i], cluster_retire(s->cluster, v[1].hosts[i], who, by, heir));
 	}
+}
+
+enum { HUBS_MAX = 16 }; /* their names fit in a list */
+
+void scenario_run_convert(scn *s, value *v)
+{
+	struct cluster *c = s->cluster;
+	const uint32_t entry = v[0].hosts[0];
+	uint64_t hubs = 0;
+
+	need(s, entry);
+	CLUSTER_CHECK(c, !c->opts.is_mesh_partial, "the mesh is partial already");
+	CLUSTER_CHECK(c, v[1].host_count <= HUBS_MAX, "expected at most %d hubs", HUBS_MAX);
+	for (uint32_t i = 0; i < v[1].host_count; i++) {
+		CLUSTER_CHECK(c, v[1].hosts[i] < CLUSTER_SEEDS_MAX,
+			      "%s cannot be a hub: use one of the first %d hosts",
+			      c->nodes[v[1].hosts[i]].name, CLUSTER_SEEDS_MAX);
+		hubs |= UINT64_C(1) << v[1].hosts[i];
+	}
+	cluster_sign_conversion(c, hubs);
+	done(s, entry, cluster_publish_hubs(c, entry));
 }

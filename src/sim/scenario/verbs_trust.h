@@ -14,5 +14,6 @@ void scenario_run_share(struct scenario *s, const struct scenario_value *v);
 void scenario_run_vouch(struct scenario *s, const struct scenario_value *v);
 void scenario_run_revoke(struct scenario *s, const struct scenario_value *v);
 void scenario_run_retire(struct scenario *s, const struct scenario_value *v);
+void scenario_run_convert(struct scenario *s, const struct scenario_value *v);
 
 #endif

@@ -38,7 +38,7 @@ void swarm_start(struct swarm *s, uint32_t i)
 	s->is_gone[i] = s->is_leaving[i] = false;
 	c->nodes[i].seed_hosts = s->plan->hubs > 0 ? (1u << s->plan->hubs) - 1 : i != 0;
 	cluster_start(c, i);
-	if (s->plan->hubs > 0)
+	if (s->plan->hubs > 0 || c->nodes[i].hubs != NULL)
 		cluster_set_seeds(c, i);
 	else if (i != 0)
 		cluster_join(c, i, 0);

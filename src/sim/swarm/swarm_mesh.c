@@ -47,12 +47,15 @@ void swarm_change_hubs(struct swarm *s, struct kith_rng *r)
 	const uint32_t entry = kith_rng_below(r, c->count);
 	uint64_t hubs;
 
-	if (s->plan->hubs == 0 || !cluster_is_running(c, entry))
+	if (!cluster_is_running(c, entry))
 		return;
 	hubs = pick_public_host(c, r);
 	hubs |= pick_public_host(c, r);
 	swarm_say(s, "n%02u receives the hubs %" PRIx64, entry, hubs);
-	cluster_sign_hubs(c, hubs);
+	if (c->opts.is_mesh_partial)
+		cluster_sign_hubs(c, hubs);
+	else
+		cluster_sign_conversion(c, hubs);
 	(void)cluster_publish_hubs(c, entry);
 }
 

@@ -49,7 +49,7 @@ enum { SWARM_OFFICES_MAX = 10, SWARM_OFFICE_HOSTS_MAX = 5 };
 	X(OUTAGE, outage, 3, "the shared link drops most or all packets for up to 10 s") \
 	X(STARVE, starve, 2, "some hosts share too little processor time for up to 60 s") \
 	X(ROTATE, rotate, 3, "the authority replaces the cluster key, or gives up after one step") \
-	X(HUBS, hubs, 4, "in a partial mesh, the authority signs other hubs, which may be down")
+	X(HUBS, hubs, 4, "the authority signs other hubs, which may be down; that converts a full mesh")
 enum swarm_fault {
 #define X(upper, lower, most, help) SWARM_##upper,
 	SWARM_FAULTS(X)
