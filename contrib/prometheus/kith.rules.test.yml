@@ -506,6 +506,70 @@ tests:
           - exp_labels: {cluster: prod, service: till}
             exp_annotations:
               summary: "till has crashed on 1 hosts in branches of prod: kith members tag:kith-crashed names them"
+  # Two promotions, with a gap at minute 6 and an overlap at minute 12. There are two standbys throughout.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x40'}
+      - {series: 'kith_service_up{instance="a",service="pg",id="pg"}', values: '1x40'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x40'}
+      - {series: 'kith_service_up{instance="b",service="pg",id="pg"}', values: '1x40'}
+      - {series: 'kith_node_info{instance="c",cluster="prod"}', values: '1x40'}
+      - {series: 'kith_service_up{instance="c",service="pg",id="pg"}', values: '1x40'}
+      - {series: 'kith_service_tagged{instance="a",service="pg",id="pg",tag="primary"}', values: '1x5 0x5 1x28'}
+      - {series: 'kith_service_tagged{instance="b",service="pg",id="pg",tag="primary"}', values: '0x7 1x4 0x27'}
+      - {series: 'kith_service_tagged{instance="b",service="pg",id="pg",tag="standby"}', values: '1x40'}
+      - {series: 'kith_service_tagged{instance="c",service="pg",id="pg",tag="standby"}', values: '1x40'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname=~"KithTag.*",alertstate="firing"}[1h])', eval_time: 40m}
+      - expr: 'count(count_over_time(ALERTS{alertname=~"KithTag.*",alertstate="pending"}[1h]))'
+        eval_time: 40m
+        exp_samples: [{labels: '{}', value: 2}]
+  # The primary's host dies, a standby is promoted at minute 16, and the old primary returns at minute 26.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x40'}
+      - {series: 'kith_service_up{instance="a",service="pg",id="pg"}', values: '1x40'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x40'}
+      - {series: 'kith_service_up{instance="b",service="pg",id="pg"}', values: '1x40'}
+      - {series: 'kith_service_tagged{instance="a",service="pg",id="pg",tag="primary"}', values: '1x5 stale _x19 1x14'}
+      - {series: 'kith_service_tagged{instance="b",service="pg",id="pg",tag="primary"}', values: '0x15 1x24'}
+    alert_rule_test:
+      - {alertname: KithTagMissing, eval_time: 10m}
+      - alertname: KithTagMissing
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: pg, tag: primary}
+            exp_annotations: {summary: "no usable instance of pg in prod has the tag primary"}
+      - {alertname: KithTagMissing, eval_time: 18m}
+      - {alertname: KithTagShared, eval_time: 27m}
+      - alertname: KithTagShared
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: pg, tag: primary}
+            exp_annotations: {summary: "2 instances of pg in prod have the tag primary"}
+  # The primary is drained at minute 6, and keeps its tag.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x20'}
+      - {series: 'kith_service_up{instance="a",service="pg",id="pg"}', values: '1x5 0x14'}
+      - {series: 'kith_service_up{instance="a",service="pg",id="copy"}', values: '1x20'}
+      - {series: 'kith_service_tagged{instance="a",service="pg",id="pg",tag="primary"}', values: '1x20'}
+      - {series: 'kith_service_tagged{instance="a",service="pg",id="copy",tag="primary"}', values: '0x20'}
+    alert_rule_test:
+      - {alertname: KithTagMissing, eval_time: 10m}
+      - alertname: KithTagMissing
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {cluster: prod, service: pg, tag: primary}
+            exp_annotations: {summary: "no usable instance of pg in prod has the tag primary"}
+  # A service that is down raises no second alert for its tag.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x40'}
+      - {series: 'kith_service_up{instance="a",service="pg",id="pg"}', values: '0x40'}
+      - {series: 'kith_service_tagged{instance="a",service="pg",id="pg",tag="primary"}', values: '0x40'}
+    alert_rule_test:
+      - {alertname: KithTagMissing, eval_time: 20m}
   # A laptop and a server each run a service of their own, and then vanish.
   - interval: 1m
     input_series:

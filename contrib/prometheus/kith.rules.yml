@@ -220,3 +220,26 @@ groups:
         for: 5m
         annotations:
           summary: "no instance of {{ $labels.service }} in {{ $labels.cluster }} is usable"
+
+      # Each host reports its own instances, so two primaries also show on the two sides of a partition.
+      - record: service:kith_service_tagged:sum
+        expr: >
+          sum by (cluster, service, tag) (kith_service_tagged
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
+
+      - alert: KithTagMissing
+        # A drained primary is in no answer either. KithServiceDown reports a service without any usable instance.
+        expr: >
+          (service:kith_service_tagged:sum and on (cluster, service) service:kith_service_up:sum > 0)
+          unless on (cluster, service, tag) ((kith_service_tagged == 1 and on (instance, id) kith_service_up == 1)
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
+        for: 5m
+        annotations:
+          summary: "no usable instance of {{ $labels.service }} in {{ $labels.cluster }} has the tag {{ $labels.tag }}"
+
+      - alert: KithTagShared
+        # Add any other tag that several instances may have.
+        expr: service:kith_service_tagged:sum{tag!~"(?i).*(standby|replica|secondary|follower|slave|reader).*"} > 1
+        for: 2m
+        annotations:
+          summary: "{{ $value }} instances of {{ $labels.service }} in {{ $labels.cluster }} have the tag {{ $labels.tag }}"

@@ -40,6 +40,7 @@ scrape() {
 }
 has_two() { scrape "$tmp/text" && grep -q '^kith_members{state="alive"} 2$' "$tmp/text"; }
 answered() { scrape "$tmp/text" && grep -q '^kith_answered_timestamp_seconds ' "$tmp/text"; }
+is_tagged() { scrape "$tmp/text" && grep -qx "kith_service_tagged{service=.db.,id=.db.,tag=.primary.} $1" "$tmp/text"; }
 # metrics_of FILE: the names in it. A histogram has others for its parts.
 metrics_of() { grep -oE '\b(kith|process)_[a-z0-9_]+' "$1" | sed 's/_bucket$//' | sort -u; }
 knows_all() {
@@ -49,11 +50,17 @@ knows_all() {
 }
 
 cluster web-1 web-2
-start web-1 -o dns.listen=127.0.0.1:0 -o timing.profile=local
+printf '%s\n' '[checks]' 'exec = yes' '[service.db]' 'check.interval = 1s' \
+	"check.tag.primary = test -e $tmp/primary" >"$tmp/db.conf"
+start web-1 -c "$tmp/db.conf" -o dns.listen=127.0.0.1:0 -o timing.profile=local
 start web-2 -o dns.listen=127.0.0.1:0 -o cluster.seed="$(addr web-1)" -o timing.profile=local
 check "two members are counted" until_true has_two
 check "and when one answered last" until_true answered
 check "and what was asked before" grep -q '^kith_http_answers_total [1-9]' "$tmp/text"
+check "a standby lacks the tag of its check" until_true is_tagged 0
+check "and is usable" grep -qx 'kith_service_up{service="db",id="db"} 1' "$tmp/text"
+touch "$tmp/primary"
+check "a primary has the tag" until_true is_tagged 1
 if has_tools "promtool has nothing to say" promtool; then
 	check "promtool has nothing to say" sh -c 'test -z "$(promtool check metrics <"$1" 2>&1)"' - "$tmp/text"
 fi

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/metrics.h"
 #include "base/bytes.h"
+#include "base/checked_tags.h"
 #include "base/histogram.h"
 #include "base/text.h"
 #include "directory/grade.h"
+#include "directory/meta.h"
 #include "directory/signers.h"
 #include "query/codec/when.h"
 #include "query/state/crashes.h"
@@ -59,6 +61,7 @@
 	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
 	X(expiry_near, "1 if an expiry of this kind is near enough to need action") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
+	X(service_tagged, "1 if the local service has the tag that one of its checks sets, else 0") \
 	X(service_up, "1 if the local service is usable, 0 if it is drained, critical or ejected")
 
 /* Of a service the first that holds is told: its host does not take part, it is in maintenance or
@@ -473,22 +476,49 @@ static void branch_crashes(struct scrape *m, const char *name)
 		kith_crashes_count(m->s, branch_crash, m);
 }
 
-static void service_up(struct scrape *m, const char *name)
+static bool has_tag(const struct kith_service *s, struct kith_bytes wanted)
+{
+	struct kith_bytes tag;
+
+	for (size_t at = 0; kith_text_next(s->tags, &at, &tag);)
+		if (kith_bytes_equal(tag, wanted))
+			return true;
+	return false;
+}
+
+/* Walks the published records of the local services: *at = 0 to start. */
+static bool next_local(const struct scrape *m, uint32_t *at, struct kith_service *s)
 {
 	const struct kith_rpc_host *host = &m->s->host;
-	const struct kith_definition *offer;
+	const struct kith_definition *d;
+
+	while (host->offers != NULL && (d = kith_offers_at(host->offers, (*at)++)) != NULL)
+		if (kith_node_service(host->node, &m->state.self.mid, kith_bytes_of(d->id), s) == 0)
+			return true;
+	return false;
+}
+
+static void service_tagged(struct scrape *m, const char *name)
+{
 	struct kith_service s;
 
-	if (host->offers == NULL)
-		return;
-	for (uint32_t i = 0; (offer = kith_offers_at(host->offers, i)) != NULL; i++) {
-		struct kith_offer own = {.member = NULL};
-		const struct kith_offer *listed;
+	for (uint32_t i = 0; next_local(m, &i, &s);) {
+		const struct kith_bytes checked = kith_meta_get(s.meta, KITH_META_CHECKED_TAGS);
+		struct label labels[] = {{"service", s.name}, {"id", s.id}, {"tag", {NULL, 0}}};
 
-		if (kith_node_service(host->node, &m->state.self.mid, kith_bytes_of(offer->id), &s) != 0)
-			continue;
-		own.service = s;
-		listed = kith_routing_listed(host->directory, &s);
+		for (size_t at = 0; kith_checked_tag_next(checked, &at, &labels[2].value);)
+			sample(m, name, labels, 3, has_tag(&s, labels[2].value));
+	}
+}
+
+static void service_up(struct scrape *m, const char *name)
+{
+	struct kith_service s;
+
+	for (uint32_t i = 0; next_local(m, &i, &s);) {
+		const struct kith_offer own = {.service = s};
+		const struct kith_offer *listed = kith_routing_listed(m->s->host.directory, &s);
+
 		sample(m, name, (const struct label[]){{"service", s.name}, {"id", s.id}}, 2,
 		       kith_offer_state(listed != NULL ? listed : &own) <= KITH_OFFER_WARNING);
 	}
