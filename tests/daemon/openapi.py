@@ -97,6 +97,9 @@ def change_services(d):
     for on in True, False:
         d.call("POST", "checks/job", {"health": "passing"})
         d.call("POST", "maintenance", {"on": on})
+    d.call("POST", "maintenance", {"id": "job", "on": True, "duration_ms": 3600000})
+    d.call("POST", "override", {"id": "job", "weight": 3, "tag": ["a"], "meta": {"k": "v"}})
+    d.call("POST", "maintenance", {"id": "job", "on": False})
     failure = {"instance": "web2", "outcome": "fail"}
     until(lambda: "breaker" in d.call("POST", "report/web", failure)["reported"])
     d.call("GET", "failover/shop")

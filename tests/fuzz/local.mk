@@ -88,6 +88,10 @@ tests_fuzz_fuzz_rpc_LDADD = libkith_rpcclient.la libkith_query.la libkith_json.l
 	libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_rpc.in %D%/fuzz_rpc.repro
 
+fuzz_programs += %D%/fuzz_services
+tests_fuzz_fuzz_services_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_services.in
+
 fuzz_programs += %D%/fuzz_check
 tests_fuzz_fuzz_check_SOURCES = %D%/fuzz_check.c src/fetch/grpc.c src/fetch/request.c
 tests_fuzz_fuzz_check_LDADD = libkith_query.la libkith_json.la $(fuzz_ldadd)

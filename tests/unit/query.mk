@@ -44,6 +44,7 @@ unit_tests += \
 	%D%/query/services/test_query_offers_keep \
 	%D%/query/services/test_query_offers_queue \
 	%D%/query/services/test_query_offers_sockets \
+	%D%/query/services/test_query_overrides \
 	%D%/query/services/test_query_published
 
 EXTRA_DIST += %D%/query/services/offers_fixture.h %D%/query/services/published_fixture.h
@@ -72,6 +73,7 @@ tests_unit_query_services_test_query_offers_check_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_keep_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_queue_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_sockets_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_overrides_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_published_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)

@@ -393,7 +393,8 @@ enum kith_exit kith_caller_next(struct kith_caller *k, struct kith_reply *record
 static bool waits_for_restart(const char *command)
 {
 	static const char *const all[] = {"kith.register", "kith.deregister", "kith.import", "kith.tags",
-					  "kith.maintenance", "kith.check", "kith.checks", "kith.event"};
+					  "kith.maintenance", "kith.check", "kith.checks", "kith.event",
+					  "kith.override"};
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
 		if (strcmp(command, all[i]) == 0)

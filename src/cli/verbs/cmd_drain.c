@@ -9,6 +9,7 @@ enum { TEXT_MAX_LEN = 512 };
 
 static const struct kith_flag kith_drain_flags[] = {
 	{"reason", 'r', "TEXT", "reason, shown to all members; at most 80 bytes"},
+	{"duration", 0, "DUR", "end the drain after this time, and not with its program"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -19,8 +20,11 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 	char clean[TEXT_MAX_LEN];
 	struct kith_reply r;
 	struct kith_ask q;
-	enum kith_exit got;
+	int64_t duration_ms = -1;
+	enum kith_exit got = kith_args_duration(c, a, "duration", &duration_ms);
 
+	if (got != KITH_EXIT_YES)
+		return got;
 	kith_reply_init(&r);
 	kith_ask_init(&q);
 	if (id != NULL)
@@ -28,6 +32,8 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 	kith_write_key_bool(&q.w, "on", true);
 	if (reason != NULL)
 		kith_write_key_text(&q.w, "reason", reason);
+	if (duration_ms >= 0)
+		kith_write_key_u64(&q.w, "duration_ms", (uint64_t)duration_ms);
 	got = kith_change_ask(c, "kith.maintenance", &q, &r);
 	if (got == KITH_EXIT_YES && !c->json)
 		kith_ask_warn(c, &r);
@@ -52,6 +58,9 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 				     "To omit it from answers, drain it on each of: kith services "
 				     "--checkers",
 				     kith_clean(others, shown, sizeof(shown)));
+		if (duration_ms >= 0)
+			kith_cli_say(c, "The drain ends in %s, also if programs restart meanwhile.",
+				     kith_args_get(a, "duration"));
 		kith_cli_say(c, "To undo: kith undrain%s",
 			     kith_shell_operand(id != NULL ? clean : NULL, word));
 	}
@@ -68,7 +77,8 @@ const struct kith_verb kith_verb_drain = {
 	.synopsis = "stop new traffic to one or all local services",
 	.help = "Omits a service from answers. It stays listed, and open connections are not\n"
 		"affected. Without ID, drains the whole host, including services registered\n"
-		"later. The drain survives restarts of kithd, until kith undrain.",
+		"later. The drain survives restarts of kithd, until kith undrain or the end of\n"
+		"its --duration.",
 	.example = "web --reason 'deploying v3'",
 	.flags = kith_drain_flags,
 	.operands_max = 1,

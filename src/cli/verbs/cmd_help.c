@@ -15,7 +15,8 @@ static const struct topic {
 } topics[] = {
 	{"monitoring", 3, {"status", "members", "why", "history", "watch", "wait", "ping", "rtt", "stats"}},
 	{"discovery", 3,
-	 {"services", "register", "drain", "undrain", "deregister", "run", "check", "dns", "pick"}},
+	 {"services", "register", "drain", "undrain", "deregister", "run", "check", "override", "dns",
+	  "pick"}},
 	{"resilience", 0, {"report", "failover"}},
 	{"membership", 6, {"init", "admit", "join", "leave", "forget", "revoke", "ticket", "release", "tag"}},
 	{"events", 0, {"event", "query", "handle"}},

@@ -86,6 +86,7 @@ struct kith_verb {
 	X(tag) \
 	X(register) \
 	X(deregister) \
+	X(override) \
 	X(drain) \
 	X(undrain) \
 	X(check) \

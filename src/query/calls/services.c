@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/calls/services.h"
 #include "base/shell.h"
-#include "directory/signers.h"
 #include "query/request/access.h"
 #include "query/request/conn.h"
 #include "query/services/losses.h"
 #include "query/services/offers_queue.h"
+#include "query/services/overrides.h"
 #include "query/services/owner.h"
+#include "query/services/timed_drain.h"
 #include "query/state/crashes.h"
 
 #include <string.h>
@@ -30,27 +31,6 @@ void kith_services_write_backlog(struct kith_request *r, const char *id)
 
 	if (kith_node_services_queued(node, id[0] != '\0' ? id : NULL) > 0)
 		kith_write_key_u64(&r->w, "backlog", kith_node_services_queued(node, NULL));
-}
-
-void kith_services_write_warning(struct kith_request *r, const char *id, const struct kith_losses *losses)
-{
-	const struct kith_offers *offers = r->s->host.offers;
-	const struct kith_definition *d = kith_offers_find(offers, id);
-	static const char cure[] = "; a registration replaces the whole definition, so repeat all of it";
-	char place[KITH_MISPLACED_BYTES], text[sizeof(place) + sizeof(*losses) + sizeof(cure)];
-	struct kith_text t;
-
-	kith_text_init(&t, text, sizeof(text));
-	if (d != NULL &&
-	    kith_offers_describe_misplaced(offers, d, KITH_PLACED_ELSEWHERE, place, sizeof(place)))
-		kith_text_str(&t, place);
-	if (losses->text[0] != '\0') {
-		kith_text_str(&t, t.len > 0 ? "; " : "");
-		kith_text_str(&t, losses->text);
-		kith_text_str(&t, cure);
-	}
-	if (t.len > 0)
-		kith_write_key_text(&r->w, "warning", text);
 }
 
 /* "kept" is null if the answer has not waited for the disk. */
@@ -194,77 +174,6 @@ static void refuse_with_command(struct kith_request *r, const char *id, const ch
 	refuse_about(r, KITH_CALL_REFUSED, id, text, hint);
 }
 
-void kith_explain_right(const struct kith_app *s, const struct kith_definition *d,
-			struct kith_right_refusal *out)
-{
-	const bool is_external =
-		!d->is_at_host && kith_offers_address_right(s->host.offers, d) == KITH_ADDRESSES_EXTERNAL;
-	const bool lacks_name = !is_external || !kith_offers_allows_name(s->host.offers, d);
-	struct kith_member self;
-	struct kith_text t, m;
-
-	if (kith_offers_describe_misplaced(s->host.offers, d, KITH_PLACED_NOWHERE, out->message,
-					   sizeof(out->message))) {
-		kith_text_init(&t, out->hint, sizeof(out->hint));
-		kith_text_str(&t, kith_misplaced_hint);
-		return;
-	}
-	kith_node_self(s->host.node, &self);
-	kith_text_init(&t, out->hint, sizeof(out->hint));
-	kith_text_str(&t, "on the host with the authority file: kith renew ");
-	kith_text_member(&t, s, &self);
-	kith_text_str(&t, " --service '");
-	for (const char *p = d->name; *p != '\0'; p++)
-		kith_text_str(&t, *p == '\'' ? "'\\''" : (const char[]){*p, '\0'});
-	kith_text_str(&t, is_external ? "' --external" : "'");
-	if (kith_signer_is_known_ticket(s->host.node, self.issuer))
-		kith_text_str(&t, "; that frees this host from its ticket's expiry and revocation, "
-				  "which a new ticket would not");
-	kith_text_init(&m, out->message, sizeof(out->message));
-	kith_text_str(&m, "the certificate of this host does not allow ");
-	kith_text_str(&m, lacks_name ? "the service " : "an external address for ");
-	kith_text_str(&m, d->name);
-	kith_text_str(&m, is_external && lacks_name ? " or an external address" : "");
-}
-
-static void refuse_right(struct kith_request *r, const struct kith_definition *d)
-{
-	struct kith_right_refusal no;
-
-	kith_explain_right(r->s, d, &no);
-	kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, no.message, no.hint);
-}
-
-void kith_services_refuse(struct kith_request *r, const struct kith_definition *d, int rc)
-{
-	switch (rc) {
-	case KITH_ERIGHT:
-		if (d != NULL)
-			refuse_right(r, d);
-		else
-			kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, kith_strerror(rc), "");
-		break;
-	case KITH_ETOOBIG:
-		kith_reply_refuse(r, KITH_CALL_TOO_BIG,
-				  "tags and meta must fit 8 KiB, and the other fields about 800 bytes",
-				  "shorten its tags or its meta");
-		break;
-	case KITH_EFULL:
-		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host has reached its limit of services",
-				  "remove one: kith deregister ID");
-		break;
-	case KITH_ESTATE:
-		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is leaving the cluster",
-				  "start kithd again: systemctl restart kithd");
-		break;
-	case KITH_ENOMEM:
-		kith_reply_no_memory(r);
-		break;
-	default:
-		kith_reply_refuse(r, KITH_CALL_REFUSED, kith_strerror(rc), "");
-	}
-}
-
 /* Of one id there is one offer, and two who ask for it do not know of each other. */
 bool kith_services_is_taken(struct kith_request *r, const struct kith_definition *known, bool is_session)
 {
@@ -279,6 +188,10 @@ bool kith_services_is_taken(struct kith_request *r, const struct kith_definition
 	else if (conflict == KITH_CONFLICT_PERSISTENT)
 		refuse_with_command(r, known->id, " is already registered persistently",
 				    "give another --id, or remove it: kith deregister ");
+	else if (conflict == KITH_CONFLICT_OTHER_SESSION && !is_session && r->access == KITH_ACCESS_FULL)
+		refuse_about(r, KITH_CALL_REFUSED, known->id, KITH_REFUSAL_TAKEN,
+			     "stop that program, or give another --id; kith override changes its "
+			     "weight, tags or meta");
 	else if (conflict == KITH_CONFLICT_OTHER_SESSION)
 		refuse_about(r, KITH_CALL_REFUSED, known->id, KITH_REFUSAL_TAKEN,
 			     "stop that program, or give another --id");
@@ -325,8 +238,7 @@ static struct kith_claimant claimant(const struct kith_request *r, const char *i
 	return (struct kith_claimant){id, kith_access_owner(r), r->c, r->caller.pid};
 }
 
-/* Copies the argument "id". An invalid one becomes "", which no service has. */
-static const char *read_id(const struct kith_request *r, char id[KITH_SERVICE_ID_MAX + 1])
+const char *kith_services_read_id(const struct kith_request *r, char id[KITH_SERVICE_ID_MAX + 1])
 {
 	const struct kith_bytes text = kith_arg_text(r, "id");
 
@@ -464,7 +376,7 @@ bool kith_services_may_change(struct kith_request *r, const struct kith_definiti
 static const struct kith_definition *find(struct kith_request *r, const char *hint)
 {
 	char id[KITH_SERVICE_ID_MAX + 1];
-	const struct kith_definition *known = kith_offers_find(r->s->host.offers, read_id(r, id));
+	const struct kith_definition *known = kith_offers_find(r->s->host.offers, kith_services_read_id(r, id));
 
 	if (known == NULL && r->call->run == kith_services_deregister &&
 	    kith_change_repeat_removal(r, KITH_RPC_KEEP_SERVICES))
@@ -483,7 +395,7 @@ static const char drain_hint[] =
 static const struct kith_definition *find_own(struct kith_request *r, bool is_required)
 {
 	char id[KITH_SERVICE_ID_MAX + 1];
-	const struct kith_claimant who = claimant(r, read_id(r, id));
+	const struct kith_claimant who = claimant(r, kith_services_read_id(r, id));
 	const struct kith_definition *own = kith_offers_of_session(r->s->host.offers, &who);
 
 	if (!is_required)
@@ -546,45 +458,114 @@ static bool read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX +
 	return true;
 }
 
+/* Returns true if the request is about a timed drain whose service is not registered now. */
+static bool is_for_absent(const struct kith_request *r, const char *id, bool needs_service)
+{
+	const struct kith_offers *offers = r->s->host.offers;
+
+	return !needs_service && r->access == KITH_ACCESS_FULL && id[0] != '\0' &&
+	       kith_offers_find(offers, id) == NULL && kith_timed_drain_reason(offers, id) != NULL;
+}
+
+/* Returns false after a refusal. */
+static bool may_time(struct kith_request *r, uint64_t duration_ms)
+{
+	if (!kith_arg_flag(r, "on"))
+		kith_reply_refuse(r, KITH_CALL_USAGE, "'duration_ms' needs \"on\": true", "");
+	else if (duration_ms < KITH_TIMED_DRAIN_MS_MIN || duration_ms > KITH_TIMED_DRAIN_MS_MAX)
+		kith_reply_refuse(r, KITH_CALL_USAGE, "the duration of a drain must be one second to 30 days", "");
+	else if (r->access != KITH_ACCESS_FULL)
+		kith_reply_refuse(r, KITH_CALL_NOT_ALLOWED, "only the operator may give a drain a duration",
+				  "omit it, or use sudo");
+	else
+		return true;
+	return false;
+}
+
+static void drain_for(struct kith_request *r, struct done *done, const char *id, uint64_t duration_ms)
+{
+	const bool has_id = kith_value_is(kith_value_get(r->args, "id"), KITH_TREE_TEXT);
+	int rc;
+
+	if (!may_time(r, duration_ms) ||
+	    (has_id && !is_for_absent(r, id, false) && find(r, drain_hint) == NULL))
+		return;
+	rc = kith_timed_drain_start(r->s->host.offers, r->t.now, has_id ? id : NULL, done->reason,
+				    r->t.now + (kith_us)duration_ms * KITH_MS);
+	if (rc != 0)
+		kith_services_refuse_override(r, id, rc);
+	else
+		answer_when_kept(r, answer_drain);
+}
+
+/* A plain drain or undrain of an id, or of the host if it is NULL. Only the operator's replaces a timed
+ * drain. */
+static int drain_plainly(struct kith_request *r, const struct done *done, const char *id)
+{
+	struct kith_offers *offers = r->s->host.offers;
+	int rc = 0;
+
+	if (id == NULL || kith_offers_find(offers, id) != NULL)
+		rc = kith_offers_drain(offers, r->t.now, id, done->is_drained, done->reason);
+	if (rc != 0 || r->access != KITH_ACCESS_FULL)
+		return rc;
+	return id == NULL && !done->is_drained ? kith_timed_drain_cancel_all(offers, r->t.now)
+					       : kith_timed_drain_cancel(offers, r->t.now, id);
+}
+
+/* Returns false after a refusal. A program may always end its own stop, and its own drain under a timed one. */
+static bool may_undrain(struct kith_request *r, const char *id, const struct kith_definition *own)
+{
+	const struct kith_offers *offers = r->s->host.offers;
+
+	if (kith_offers_is_drained(offers) && (own == NULL || !own->is_stopping))
+		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",
+				  "undrain the whole host: kith undrain");
+	else if (own == NULL && r->access != KITH_ACCESS_FULL && kith_timed_drain_reason(offers, id) != NULL)
+		refuse_about(r, KITH_CALL_NOT_ALLOWED, id, " is drained by the operator for a given time",
+			     "wait for its end, or use sudo");
+	else
+		return true;
+	return false;
+}
+
 void kith_services_drain(struct kith_request *r)
 {
 	struct kith_offers *offers = r->s->host.offers;
 	const struct kith_definition *known = NULL;
-	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	char id[KITH_SERVICE_ID_MAX + 1];
-	const struct kith_claimant who = claimant(r, read_id(r, id));
+	const struct kith_claimant who = claimant(r, kith_services_read_id(r, id));
 	struct kith_definition *own = NULL;
 	const bool is_on = kith_arg_flag(r, "on");
+	const bool has_id = kith_value_is(kith_value_get(r->args, "id"), KITH_TREE_TEXT);
 	struct done *done = begin(r);
+	uint64_t duration_ms;
 	int rc;
 
-	if (done == NULL || !read_reason(r, reason))
+	if (done == NULL || !read_reason(r, done->reason))
 		return;
-	if (kith_value_is(kith_value_get(r->args, "id"), KITH_TREE_TEXT)) {
+	copy(done->id, sizeof(done->id), id);
+	done->is_drained = is_on;
+	if (!is_on)
+		done->reason[0] = '\0';
+	if (kith_value_u64(kith_value_get(r->args, "duration_ms"), &duration_ms)) {
+		drain_for(r, done, id, duration_ms);
+		return;
+	}
+	if (has_id && !is_for_absent(r, id, is_on)) {
 		own = kith_offers_of_process(offers, &who);
 		known = own != NULL ? own : find(r, drain_hint);
 		if (known == NULL)
 			return;
-	} else if (!kith_services_may_change(r, NULL)) {
-		return;
-	}
-	if (known != NULL && !is_on && kith_offers_is_drained(offers) &&
-	    (own == NULL || !own->is_stopping)) {
-		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",
-				  "undrain the whole host: kith undrain");
-		return;
-	}
-	if (known != NULL) {
 		remember(done, known, is_own_session(r, known));
 		done->is_lasting = known->program.is_lasting;
 	}
-	rc = own != NULL ? kith_offers_drain_own(offers, r->t.now, own, is_on, reason)
-			 : kith_offers_drain(offers, r->t.now, known != NULL ? id : NULL, is_on, reason);
-	if (rc != 0) {
-		kith_services_refuse(r, known, rc);
+	if (has_id ? !is_on && !may_undrain(r, id, own) : !kith_services_may_change(r, NULL))
 		return;
-	}
-	done->is_drained = is_on;
-	copy(done->reason, sizeof(done->reason), is_on ? reason : "");
-	answer_when_kept(r, answer_drain);
+	rc = own != NULL ? kith_offers_drain_own(offers, r->t.now, own, is_on, done->reason)
+			 : drain_plainly(r, done, has_id ? id : NULL);
+	if (rc != 0)
+		kith_services_refuse(r, known, rc);
+	else
+		answer_when_kept(r, answer_drain);
 }

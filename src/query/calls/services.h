@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * query/calls/services.h: the rows kith.services, kith.pick, kith.register, kith.deregister,
- * kith.maintenance, kith.checks and kith.check.
+ * kith.maintenance, kith.override, kith.checks and kith.check.
  *
  * A change goes to the node at once (query/services/offers.h). Its answer waits until the host has it
  * on disk, and says so; what lives for a session alone is answered at once.
@@ -28,6 +28,11 @@ bool kith_services_is_taken(struct kith_request *r, const struct kith_definition
 bool kith_services_may_change(struct kith_request *r, const struct kith_definition *d);
 void kith_services_deregister(struct kith_request *r);
 void kith_services_drain(struct kith_request *r);
+void kith_services_override(struct kith_request *r); /* services_override.c */
+/* Answers with an error of kith_overrides_set() or kith_timed_drain_start(). */
+void kith_services_refuse_override(struct kith_request *r, const char *id, int rc);
+/* Copies the argument "id", and returns the copy. An invalid one becomes "", which no service has. */
+const char *kith_services_read_id(const struct kith_request *r, char id[KITH_SERVICE_ID_MAX + 1]);
 void kith_services_checks(struct kith_request *r); /* services_check.c */
 void kith_services_check(struct kith_request *r);
 
@@ -43,8 +48,8 @@ void kith_explain_right(const struct kith_app *s, const struct kith_definition *
 bool kith_services_are_known(struct kith_request *r);
 /* SERVICE of query/codec/calls.h. */
 void kith_write_service(struct kith_request *r, const struct kith_offer *offer);
-/* Adds "warning" to an open map if the service is published at another address than its own, or has
- * losses. */
+/* Adds "warning" to an open map if the service is published at another address than its own, has
+ * losses, or is overridden. */
 struct kith_losses;
 void kith_services_write_warning(struct kith_request *r, const char *id, const struct kith_losses *losses);
 

@@ -6,6 +6,7 @@
 #include "directory/weights.h"
 #include "query/services/meta_write.h"
 #include "query/services/offers_in.h"
+#include "query/services/overrides.h"
 
 #include <string.h>
 
@@ -13,8 +14,16 @@
 struct sources {
 	const struct kith_offers *offers;
 	const struct kith_definition *offer;
+	const struct kith_override *override; /* NULL: none */
 	enum kith_extent extent;
+	bool grants_all; /* as if each check passed */
 };
+
+/* Returns the override's i-th edit, or NULL after the last. */
+static const struct kith_edit *edit_at(const struct sources *s, uint32_t i)
+{
+	return s->override != NULL && i < s->override->count ? &s->override->edits[i] : NULL;
+}
 
 /* --- tags --- */
 
@@ -29,8 +38,11 @@ static bool is_denied(const struct sources *s, struct kith_bytes tag)
 {
 	const struct kith_definition *d = s->offer;
 
+	if (s->override != NULL && kith_override_removes_tag(s->override, tag))
+		return true;
 	for (const struct kith_check *c = d->checks; c < d->checks + d->check_count; c++)
-		if (kith_check_sets_tag(c) && kith_fold_compare(tag, kith_bytes_of(c->tag)) == 0 &&
+		if (!s->grants_all && kith_check_sets_tag(c) &&
+		    kith_fold_compare(tag, kith_bytes_of(c->tag)) == 0 &&
 		    !kith_checks_grant_tag(s->offers->checks, d->id, c))
 			return true;
 	return false;
@@ -74,6 +86,7 @@ static bool set_tags(const struct sources *s, struct kith_published *p)
 {
 	const struct kith_definition *d = s->offer;
 	struct tag_list tags = {.count = 0};
+	const struct kith_edit *e;
 	struct kith_bytes tag;
 
 	for (size_t at = 0; kith_text_next(p->def.tags, &at, &tag);)
@@ -81,6 +94,9 @@ static bool set_tags(const struct sources *s, struct kith_published *p)
 	for (uint32_t i = 0; s->extent != KITH_EXTENT_BARE && i < d->check_count; i++)
 		if (kith_check_sets_tag(&d->checks[i]))
 			add_tag(&tags, s, kith_bytes_of(d->checks[i].tag));
+	for (uint32_t i = 0; s->extent == KITH_EXTENT_WHOLE && (e = edit_at(s, i)) != NULL; i++)
+		if (e->kind == KITH_EDIT_TAG)
+			add_tag(&tags, s, kith_bytes_of(e->key));
 	return pack_tags(&tags, p);
 }
 
@@ -108,9 +124,38 @@ static bool list_checked_tags(const struct kith_definition *d, struct kith_publi
 	return t.len == 0 || set_pair(p, KITH_CHECKED_TAGS_KEY, list);
 }
 
+/* A warning must not raise the weight above the operator's. Without the pair, it changes no weight. */
+static bool set_weight(const struct sources *s, struct kith_published *p)
+{
+	const uint16_t weight = s->override->weight;
+	const uint16_t warning =
+		kith_weights_of(p->def.meta, (struct kith_weights){0, weight}).warning;
+	char text[KITH_WEIGHTS_TEXT_SIZE];
+
+	p->def.weight = weight;
+	if (kith_meta_get(p->def.meta, KITH_META_WEIGHTS).len == 0)
+		return true;
+	kith_weights_print((struct kith_weights){weight, warning < weight ? warning : weight},
+			   text);
+	return set_pair(p, kith_meta_fields[KITH_META_WEIGHTS].key,
+			s->extent != KITH_EXTENT_BARE ? text : NULL);
+}
+
+/* The removals go first, because they make room. */
 static bool set_meta(const struct sources *s, struct kith_published *p)
 {
-	return s->extent == KITH_EXTENT_BARE || list_checked_tags(s->offer, p);
+	const struct kith_edit *e;
+	bool fits = true;
+
+	for (uint32_t i = 0; (e = edit_at(s, i)) != NULL; i++)
+		if (e->kind == KITH_EDIT_UNMETA)
+			fits &= set_pair(p, e->key, NULL);
+	if (s->override != NULL && s->override->has_weight)
+		fits &= set_weight(s, p);
+	for (uint32_t i = 0; s->extent == KITH_EXTENT_WHOLE && (e = edit_at(s, i)) != NULL; i++)
+		if (e->kind == KITH_EDIT_META)
+			fits &= set_pair(p, e->key, e->value);
+	return fits && (s->extent == KITH_EXTENT_BARE || list_checked_tags(s->offer, p));
 }
 
 /* --- tags and meta together --- */
@@ -184,6 +229,8 @@ static void set_drain(const struct kith_offers *o, const struct kith_definition 
 	const char *reason = kith_offer_drain_reason(offer);
 
 	if (reason == NULL)
+		reason = kith_timed_drain_reason(o, offer->id);
+	if (reason == NULL)
 		reason = kith_offers_drain_reason(o);
 	def->maintenance = reason != NULL;
 	if (reason != NULL && reason[0] != '\0')
@@ -206,11 +253,12 @@ static void set_definition(const struct kith_offers *o, const struct kith_defini
 void kith_published_compose(const struct kith_offers *o, const struct kith_definition *offer,
 			    struct kith_published *out)
 {
-	const struct sources s = {.offers = o, .offer = offer};
+	const struct sources s = {
+		.offers = o, .offer = offer, .override = kith_override_of(o, offer->id)};
 	struct kith_service_def *def = &out->def;
 
 	set_definition(o, offer, out);
-	if (has_tag_check(offer))
+	if (s.override != NULL || has_tag_check(offer))
 		set_words_that_fit(s, out);
 	set_checked_health(o, offer, out);
 	set_fault(offer, def);
@@ -218,4 +266,15 @@ void kith_published_compose(const struct kith_offers *o, const struct kith_defin
 		def->weight =
 			kith_weights_of(def->meta, (struct kith_weights){0, def->weight}).warning;
 	set_drain(o, offer, def);
+}
+
+int kith_published_verify(const struct kith_offers *o, const struct kith_definition *offer,
+			  const struct kith_override *override)
+{
+	const struct sources s = {
+		.offers = o, .offer = offer, .override = override, .grants_all = true};
+	struct kith_published p;
+
+	set_definition(o, offer, &p);
+	return set_words(&s, &p);
 }

@@ -4,18 +4,21 @@
  *
  *	definition -> addresses -> tags and meta -> health -> weight -> drain -> record
  *
- * The tags are those of the definition or of its twin, and those that its checks grant.
+ * The tags are those of the definition or of its twin, and those that its checks grant. The operator's
+ * override comes last: it can remove a tag that has a check, but cannot grant it.
  */
 #ifndef KITH_QUERY_PUBLISHED_H
 #define KITH_QUERY_PUBLISHED_H
 
 #include "query/services/offers.h"
+#include "query/services/override.h"
 
 /* What a record has beyond its definition. Each step is taken only if the one before does not fit, so
  * that an addition never holds back a registration, a drain or a failure. */
 enum kith_extent {
 	KITH_EXTENT_WHOLE,
-	KITH_EXTENT_BARE /* nothing is added; what is removed stays removed */
+	KITH_EXTENT_CHECKED, /* the override adds no tags and no meta */
+	KITH_EXTENT_BARE     /* nothing is added; what is removed stays removed */
 };
 
 struct kith_published {
@@ -29,5 +32,10 @@ struct kith_published {
 /* The definition need not be registered yet. */
 void kith_published_compose(const struct kith_offers *o, const struct kith_definition *offer,
 			    struct kith_published *out);
+/* Returns KITH_ETOOBIG or KITH_EFULL unless the whole record fits with this override, even when all
+ * checks grant their tags. */
+KITH_MUST_USE int kith_published_verify(const struct kith_offers *o,
+					const struct kith_definition *offer,
+					const struct kith_override *override);
 
 #endif

@@ -13,6 +13,7 @@
 #include "query/codec/json.h"
 #include "query/codec/utf8.h"
 #include "query/request/wait.h"
+#include "query/services/timed_drain.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -145,7 +146,7 @@ static bool is_elses(struct kith_http_call *c, const struct kith_definition *kno
 	kith_consul_refuse_id(c, 400, "", kith_bytes_of(known->id),
 			      conflict == KITH_CONFLICT_CONFIGURED
 				      ? " is defined in kith.conf; change it there, or use another ID"
-				      : " is registered by a running program; use another ID");
+				      : " is registered by a running program; use another ID, or kith override");
 	return true;
 }
 
@@ -267,6 +268,7 @@ static void maintain(struct kith_http_call *c, const char *id)
 	const struct kith_http_arg *enable = kith_http_arg(c, "enable");
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool is_on;
+	int rc;
 
 	if (enable == NULL || enable->value.len == 0) {
 		kith_http_say(c, 400, "Missing value for enable");
@@ -277,9 +279,10 @@ static void maintain(struct kith_http_call *c, const char *id)
 		return;
 	}
 	read_reason(c, reason);
-	finish(c, "maintenance",
-	       kith_offers_maintain(c->host->offers, c->t.now, id, is_on, is_on ? reason : ""),
-	       id != NULL ? id : "this host", done);
+	rc = kith_offers_maintain(c->host->offers, c->t.now, id, is_on, is_on ? reason : "");
+	if (rc == 0 && c->r.access == KITH_ACCESS_FULL)
+		rc = kith_timed_drain_cancel(c->host->offers, c->t.now, id);
+	finish(c, "maintenance", rc, id != NULL ? id : "this host", done);
 }
 
 static void maintain_service(struct kith_http_call *c)

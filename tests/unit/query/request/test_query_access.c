@@ -2,6 +2,7 @@
 /* The limits of the application socket. tests/daemon/apps.sh tries them as real users. */
 #include "query/calls/native.h"
 #include "query/front/serf/serf.h"
+#include "query/services/overrides.h"
 #include "query/services/owner.h"
 #include "support/rpc_client.h"
 
@@ -149,11 +150,38 @@ static void the_operator_takes_an_id_without_its_state(void **state)
 	DONE(ann, "kith.register", "{'name':'db','session':true,'checks':[{'kind':'ttl'}]}");
 	DONE(ann, "kith.check", "{'id':'db','health':'passing'}");
 	DONE(ann, "kith.maintenance", "{'id':'db','on':true}");
-	DONE(root, "kith.register", "{'name':'db','checks':[{'kind':'ttl'}]}");
+	DONE(root, "kith.register", "{'name':'db','session':true,'checks':[{'kind':'ttl'}]}");
 	DENIED(ann, "kith.deregister", "{'id':'db'}");
 	kith_rpc_close(&ann, w.t);
 	assert_false(kith_offers_find(w.offers, "db")->is_drained);
 	rpc_holds(ask(root, "kith.checks", "{}"), "'health':'critical'");
+}
+
+static void a_running_service_does_not_become_persistent(void **state)
+{
+	(void)state;
+	DONE(ann, "kith.register", "{'name':'db','session':true}");
+	rpc_holds(ask(root, "kith.register", "{'name':'db','weight':7}"), "kith override");
+	assert_ptr_equal(kith_offers_find(w.offers, "db")->session, ann);
+	DONE(root, "kith.deregister", "{'id':'db'}");
+	DONE(root, "kith.register", "{'name':'db','weight':7}");
+	DONE(ann, "kith.register", "{'name':'web'}");
+	DONE(root, "kith.register", "{'name':'web'}");
+}
+
+static void only_the_operator_overrides_or_times_a_drain(void **state)
+{
+	(void)state;
+	DONE(ann, "kith.register", "{'name':'db'}");
+	DENIED(ann, "kith.override", "{'id':'db','weight':2}");
+	DENIED(ann, "kith.maintenance", "{'id':'db','on':true,'duration_ms':5000}");
+	DONE(root, "kith.maintenance", "{'id':'db','on':true,'duration_ms':5000}");
+	DENIED(ann, "kith.maintenance", "{'id':'db','on':false}");
+	DONE(ann, "kith.maintenance", "{'id':'db','on':true}");
+	DONE(ann, "kith.deregister", "{'id':'db'}");
+	DONE(ann, "kith.register", "{'name':'db','session':true}");
+	DONE(ann, "kith.maintenance", "{'id':'db','on':false}");
+	assert_non_null(kith_timed_drain_reason(w.offers, "db"));
 }
 
 /* --- checks and addresses --- */
@@ -339,6 +367,8 @@ int main(void)
 		TEST(every_call_is_refused_unless_listed_here),
 		TEST(only_the_owner_and_the_operator_change_a_service),
 		TEST(the_operator_takes_an_id_without_its_state),
+		TEST(a_running_service_does_not_become_persistent),
+		TEST(only_the_operator_overrides_or_times_a_drain),
 		TEST(an_application_stays_on_its_host),
 		TEST(a_check_shows_its_secrets_only_to_its_owner),
 		TEST(connections_leave_room_for_wider_access),

@@ -415,7 +415,7 @@ async function drawInstances(ul, name) {
 	const {rows, total} = await askWorstFirst("services", {all: true, name}, "state!=passing");
 	list(ul, rows, s => s.node_id + s.id, () => make("li"), (li, s) => {
 		const word = s.usable ? s.health : cause(s);
-		const where = `${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${word} ${s.note}`;
+		const where = `${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${word}${s.overridden ? ", overridden" : ""} ${s.note}`;
 		put(li, where, shape(word), where);
 	});
 	put(ul.previousSibling, total > rows.length ? worstOf(rows.length, total, "instance") : "");

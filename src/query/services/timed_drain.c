@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: ISC */
+#include "query/services/timed_drain.h"
+#include "base/check.h"
+#include "base/time.h"
+#include "query/services/offers_in.h"
+#include "query/services/overrides.h"
+
+#include <string.h>
+
+#define RETRY_GAP KITH_SECOND /* after the node has refused the record of an expired drain */
+
+static int set(struct kith_offers *o, kith_us now, const char *id, const char *reason,
+	       kith_us until)
+{
+	struct kith_overridden wanted = kith_overrides_copy(o, id != NULL ? id : "");
+
+	KITH_ASSERT(strlen(reason) < sizeof(wanted.reason));
+	wanted.drained_until = until;
+	memcpy(wanted.reason, reason, strlen(reason) + 1);
+	return kith_overrides_put(o, now, &wanted);
+}
+
+int kith_timed_drain_start(struct kith_offers *o, kith_us now, const char *id, const char *reason,
+			   kith_us until)
+{
+	struct kith_definition *offer = id != NULL ? kith_offers_get(o, id) : NULL;
+	const int rc = set(o, now, id, reason, until);
+
+	if (rc == 0 && id == NULL)
+		return kith_offers_maintain(o, now, NULL, true, reason);
+	if (rc == 0 && offer != NULL && offer->is_drained && !offer->program.has_drained)
+		return kith_offers_set_drain(o, now, offer, false, "");
+	return rc;
+}
+
+int kith_timed_drain_cancel(struct kith_offers *o, kith_us now, const char *id)
+{
+	struct kith_definition *offer = id != NULL ? kith_offers_get(o, id) : NULL;
+
+	if (offer != NULL && !offer->is_drained && kith_timed_drain_reason(o, id) != NULL)
+		kith_offers_recheck(o, now, offer);
+	return set(o, now, id, "", 0);
+}
+
+/* An entry may go with its drain, so its id is copied. */
+int kith_timed_drain_cancel_all(struct kith_offers *o, kith_us now)
+{
+	char id[KITH_SERVICE_ID_MAX + 1];
+	int rc = 0;
+
+	for (uint32_t i = o->overrides.count; rc == 0 && i-- > 0;) {
+		memcpy(id, o->overrides.all[i]->id, sizeof(id));
+		rc = kith_timed_drain_cancel(o, now, id);
+	}
+	return rc;
+}
+
+/* The undrain of the host would also end the drain of a shutdown. */
+static kith_us end_of(const struct kith_offers *o, const struct kith_overridden *e)
+{
+	return e->drained_until != 0 && !o->is_shutting_down ? e->drained_until : KITH_NEVER;
+}
+
+bool kith_timed_drain_expire(struct kith_offers *o, kith_us now, char id[KITH_SERVICE_ID_MAX + 1])
+{
+	for (uint32_t i = 0; i < o->overrides.count; i++) {
+		if (end_of(o, o->overrides.all[i]) > now)
+			continue;
+		memcpy(id, o->overrides.all[i]->id, KITH_SERVICE_ID_MAX + 1);
+		if (id[0] == '\0' && kith_offers_maintain(o, now, NULL, false, "") != 0)
+			kith_offers_review_by(o, kith_us_add(now, RETRY_GAP));
+		if (kith_timed_drain_cancel(o, now, id) == 0)
+			return true;
+		o->overrides.all[i]->drained_until = kith_us_add(now, RETRY_GAP);
+	}
+	return false;
+}
+
+kith_us kith_timed_drain_deadline(const struct kith_offers *o)
+{
+	kith_us at = KITH_NEVER;
+
+	for (uint32_t i = 0; i < o->overrides.count; i++)
+		at = kith_us_min(at, end_of(o, o->overrides.all[i]));
+	return at;
+}
