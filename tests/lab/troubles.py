@@ -118,6 +118,14 @@ def firewall(protocol, *hooks, action="drop"):
     return cause
 
 
+def close_service_port(lab):
+    """The host's firewall drops TCP to a service and to the gossip port, and the peer looks it up."""
+    firewall("tcp", "input")(lab)
+    lab.host.run("nft", "add rule inet f input tcp dport 8080 drop")
+    lab.host.kith("register", "web:8080")
+    until(lambda: lab.peer.kith("services", "web").get("services"))
+
+
 def open_firewall(lab):
     lab.host.run("nft", "flush ruleset")
 
@@ -314,6 +322,10 @@ TROUBLES = [
     Trouble("tcp_out", then_start(firewall("tcp", "output")), open_firewall, is_new_host=True, hosts=2,
             status=TCP_CURE + " of h1", peer_status=TCP_CURE + " of this host", why=TCP_CURE,
             log=TCP_CURE, peer_log=TCP_CURE, may_name=SILENT_SEED),
+    Trouble("port_closed", close_service_port, open_firewall,
+            peer_status=rf"note port_closed h3: .*port 8080 of h3 .* -> allow .*8080 and {PORT} of h3",
+            why=rf"alive closed: .* -> allow .*port {PORT}", peer_log=r"port_closed.*port 8080 of h3",
+            may_name=TCP, afterwards={"peer_log": r"network\.cleared code=port_closed"}),
     Trouble("tcp_rejected", then_start(firewall("tcp", "output", action="reject with tcp reset")),
             open_firewall, is_new_host=True, status="problem " + TCP_CURE, log=TCP_CURE,
             may_name=TCP + ("daemon down",)),

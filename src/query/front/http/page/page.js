@@ -7,7 +7,7 @@
 
 const LIMIT = 500, CHANGES = 50, EVIDENCE = 8, LOST = 5, CAUSES = 3, WAIT_MS = 5000, STALE_S = 12;
 const STATES = { /* by their look, the worst first */
-	bad: "isolated failed overdue unconfirmed quarantined critical ejected silent",
+	bad: "isolated failed overdue unconfirmed quarantined critical ejected closed silent",
 	warn: "degraded suspect warning",
 	wait: "joining starting restarting alone leaving unknown",
 	ok: "healthy alive passing",
@@ -18,6 +18,7 @@ const PATHS = {pending: "testing", nat: "behind NAT", relayed: "via relay", none
 const REASONS = {
 	unconfirmed: "the host is reported as failed", silent: "the host does not answer probes",
 	ejected: "after failed requests", quarantined: "the host failed too often",
+	closed: "the port does not reply",
 };
 const by = id => document.getElementById(id);
 let chosen = {}; /* the selected member; without an id, this host */

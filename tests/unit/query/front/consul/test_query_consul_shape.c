@@ -216,6 +216,7 @@ static void every_reason_to_omit_an_instance_is_a_critical_check(void **state)
 		o.service.unconfirmed = reason == KITH_REASON_UNCONFIRMED; /* as on a replaced host */
 		o.service.unreachable = reason == KITH_REASON_UNREACHABLE;
 		o.service.maintenance = reason == KITH_REASON_DRAINED;
+		o.is_closed = reason == KITH_REASON_CLOSED;
 		o.service.silent = reason == KITH_REASON_SILENT;
 		o.service.quarantined = reason == KITH_REASON_QUARANTINED;
 		o.service.health = reason == KITH_REASON_CRITICAL  ? KITH_SERVICE_CRITICAL

@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""An instance behind a firewall leaves the answers, unless it works or is the last."""
+
+import contextlib
+import shutil
+import subprocess
+import sys
+
+from lab import BOUND_S, PORT, Unavailable, check, run, scene, until, wait_for
+
+SERVER = """
+import socket, sys
+s = socket.create_server(("0.0.0.0", int(sys.argv[1])))
+print(flush=True)
+sys.stdin.read()
+"""
+RETEST_S = 30
+
+
+@contextlib.contextmanager
+def service(name, port, *hosts):
+    with contextlib.ExitStack() as servers:
+        for host in hosts:
+            server = servers.enter_context(host.spawn(sys.executable, "-c", SERVER, str(port), text=True,
+                                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+            assert server.stdout.readline()
+            host.kith("register", f"{name}:{port}")
+        yield
+
+
+def firewall(host, *rules):
+    """Gossip over UDP passes. Of new TCP connections, only those that a rule accepts come in."""
+    if shutil.which("nft") is None:
+        raise Unavailable("nft is not installed (Debian: nftables)")
+    host.run("nft", "-f", "-", input="flush ruleset\ntable inet f {\nchain i {\n"
+             "type filter hook input priority 0\niif lo accept\n" + "".join(f"{r}\n" for r in rules) +
+             "tcp flags & (syn | ack) == syn drop\n}\n}\n")
+
+
+def named(viewer, name):
+    return sorted(r["data"] for r in viewer.kith("dns", f"{name}.service", "A")["answers"])
+
+
+def reasons(viewer, name):
+    return {s["node"]: s["reason"] for s in viewer.kith("services", name, "--all")["services"]}
+
+
+def note(viewer):
+    return "".join(p["message"] for p in viewer.kith("status")["problems"] if p["code"] == "port_closed")
+
+
+def addresses(*hosts):
+    return sorted(h.address("4") for h in hosts)
+
+
+def a_forgotten_firewall(lab):
+    viewer, good, walled = lab.hosts
+    firewall(walled, "tcp dport 81 accept")
+    with service("web", 80, good, walled), service("api", 81, good, walled):
+        for host in good, walled:
+            host.kith("register", "syslog:514")
+        until(lambda: all(len(reasons(viewer, name)) == 2 for name in ("web", "api", "syslog")))
+        both = addresses(good, walled)
+        check("the first answers name both hosts", named(viewer, "syslog") == named(viewer, "api") == both)
+        wait_for(lambda: named(viewer, "web") == addresses(good), BOUND_S, "the closed instance leaves")
+        check("its reason is closed",
+              reasons(viewer, "web") == {good.name: "passing", walled.name: "closed"})
+        whys = viewer.kith("dns", "-v", "web.service")
+        check("kith dns explains it", "'why': 'closed'" in str(whys), whys)
+        check("and so does kith why", viewer.kith("why", walled.name)["verdict"] == "closed")
+        wait_for(lambda: f"port 80 of {walled.name}" in note(viewer) and "1 more" in note(viewer), BOUND_S,
+                 "the status names the host and the port")
+        check("an open port stays in the answers", named(viewer, "api") == both)
+        check("and so does a service that has never accepted TCP", named(viewer, "syslog") == both)
+        good.kith("drain", "web")
+        wait_for(lambda: named(viewer, "web") == addresses(walled), BOUND_S, "the last instance is kept")
+        good.kith("undrain", "web")
+        until(lambda: named(viewer, "web") == addresses(good))
+        firewall(walled, f"tcp dport {{ 80, 81, {PORT} }} accept")
+        wait_for(lambda: named(viewer, "web") == both and not note(viewer), RETEST_S + BOUND_S,
+                 "it returns when the firewall opens")
+
+
+def a_list_over_a_slow_and_lossy_path(lab):
+    viewer, good, walled = lab.hosts
+    firewall(good, "tcp dport 80 accept")
+    firewall(walled)
+    with service("web", 80, good, walled):
+        until(lambda: len(reasons(viewer, "web")) == 2)
+        lab.net.delay(1000)
+        lab.net.loss(10)
+        seen = set()
+
+        def is_closed():
+            viewer.kith("services", "web")
+            now = reasons(viewer, "web")
+            seen.add(now[good.name])
+            return now[walled.name] == "closed"
+
+        wait_for(is_closed, RETEST_S + BOUND_S, "the closed port is found with a round trip of 2 s")
+        check("the open port is never taken for closed", "closed" not in seen, seen)
+        lab.net.heal()
+
+
+run(scene([a_forgotten_firewall], hosts=3),
+    scene([a_list_over_a_slow_and_lossy_path], hosts=3, families="4"))
