@@ -220,7 +220,87 @@ static void hosts_that_are_down_or_elsewhere_get_no_test(void **state)
 		assert_int_equal(tests[i][GOSSIP] + tests[i][SERVICE], 0);
 }
 
+static void critical_and_external_instances_get_no_test(void **state)
+{
+	(void)state;
+	web[1].health = KITH_SERVICE_CRITICAL;
+	web[2].addrs = bytes("\x91\xa8"
+			     "10.0.0.3");
+	web[2].meta = bytes("\x81\xad"
+			    "kith-external\xa4true");
+	settle();
+	(void)answer_after_s(60);
+	assert_int_equal(tests[1][GOSSIP] + tests[2][GOSSIP], 0);
+}
+
+/* Starts the next test when it is due, and leaves its end to the caller. */
+static struct kith_closed_test next_test(void)
+{
+	struct kith_closed_test t;
+
+	http_run(&w, kith_us_max(kith_closed_deadline(&d->closed), w.rpc.t.now) - w.rpc.t.now);
+	assert_true(kith_closed_next(d, w.rpc.t.now, &t));
+	return t;
+}
+
+/* Leaves the gossip port of host 1 as the only one to test. */
+static void look_up_one_owner(void)
+{
+	for (int i = 0; i < HOSTS; i++)
+		web[i].port = i == 1 ? web[i].port : 0;
+	silence(H1);
+	(void)answer();
+}
+
+static void tests_do_not_start_in_a_burst(void **state)
+{
+	struct kith_closed_test t;
+
+	(void)state;
+	(void)answer();
+	t = next_test();
+	assert_false(kith_closed_next(d, t.started_at, &t));
+}
+
 /* --- what is closed --- */
+
+/* Each test here ends at once, as it does after an ICMP error. */
+static void both_ports_need_two_misses_at_different_times(void **state)
+{
+	struct kith_closed_test t, gossip;
+
+	(void)state;
+	look_up_one_owner();
+	gossip = next_test();
+	kith_closed_conclude(d, &gossip, true);
+	t = next_test();
+	assert_int_equal(t.path.port, PORT + 1);
+	kith_closed_conclude(d, &t, true);
+	gossip = next_test();
+	assert_int_equal(gossip.path.port, 0);
+	assert_in_range(kith_closed_deadline(&d->closed) - t.started_at, 3 * KITH_SECOND,
+			4 * KITH_SECOND);
+	t = next_test();
+	kith_closed_conclude(d, &t, true);
+	assert_false(kith_directory_offer(d, 1)->is_closed);
+	kith_closed_conclude(d, &gossip, true);
+	assert_true(kith_directory_offer(d, 1)->is_closed);
+}
+
+static void a_reply_from_a_former_address_does_not_count(void **state)
+{
+	struct kith_closed_test former;
+
+	(void)state;
+	look_up_one_owner();
+	former = next_test();
+	member(1)->addrs[0].ip[2] = 9;
+	settle();
+	assert_int_equal(next_test().path.to[0].ip[2], 9);
+	former.path.results[0] = KITH_DIAL_ACCEPTED;
+	kith_closed_conclude(d, &former, true);
+	assert_non_null(d->closed.queue);
+}
 
 static void a_closed_instance_leaves_after_8_s_and_is_explained(void **state)
 {
@@ -333,6 +413,12 @@ static void a_move_starts_anew(void **state)
 	member(0)->addrs[0].ip[2] = 9;
 	settle();
 	assert_int_equal(answer_after_s(10), 1);
+	web[1].port = 0;
+	web[2].addrs = bytes("\x91\xa8"
+			     "10.9.9.9");
+	settle();
+	assert_false(kith_directory_offer(d, 1)->is_closed);
+	assert_false(kith_directory_offer(d, 2)->is_closed);
 }
 
 static void a_test_that_was_not_made_is_no_miss(void **state)
@@ -374,15 +460,23 @@ static void no_answer_becomes_empty(void **state)
 	assert_int_equal(answer(), REMOTE);
 	assert_int_equal(by_usable_key(), REMOTE);
 	assert_int_equal(by_checks("GET /v1/health/service/web"), REMOTE);
+	for (int i = 0; i < HOSTS; i++) {
+		web[i].maintenance = false;
+		web[i].health = KITH_SERVICE_CRITICAL;
+		web[i].meta = bytes("\x81\xaekith-fail-open\xa4true");
+	}
+	settle();
+	assert_int_equal(answer(), ALL);
 }
 
 static void a_silent_instance_does_not_count_as_preferred(void **state)
 {
 	(void)state;
-	web[0].maintenance = true;
 	drop_all(REMOTE & ~H2);
+	assert_int_equal(answer_after_s(10), 1 | H2);
+	web[0].maintenance = true;
 	silence(H2);
-	assert_int_equal(answer_after_s(10), REMOTE & ~H2);
+	assert_int_equal(answer(), REMOTE & ~H2);
 }
 
 static void an_omission_brings_no_silent_instance_back(void **state)
@@ -392,6 +486,14 @@ static void an_omission_brings_no_silent_instance_back(void **state)
 	silence(ZONE_B);
 	assert_int_equal(answer(), ALL & ~ZONE_B);
 	assert_int_equal(answer_after_s(10), 1);
+}
+
+static void closed_instances_leave_the_floor_to_the_others(void **state)
+{
+	(void)state;
+	drop_all(0x0e);
+	silence(0x3e);
+	assert_int_equal(answer_after_s(10), ALL & ~0x3e);
 }
 
 /* --- bad networks and large ones --- */
@@ -466,6 +568,10 @@ int main(void)
 		TEST(an_open_port_behind_a_silent_gossip_port_is_rarely_tested),
 		TEST(a_silent_port_gets_a_short_test_every_30_s),
 		TEST(hosts_that_are_down_or_elsewhere_get_no_test),
+		TEST(critical_and_external_instances_get_no_test),
+		TEST(tests_do_not_start_in_a_burst),
+		TEST(both_ports_need_two_misses_at_different_times),
+		TEST(a_reply_from_a_former_address_does_not_count),
 		TEST(a_closed_instance_leaves_after_8_s_and_is_explained),
 		TEST(picks_and_waits_disregard_closed_ports),
 		TEST(either_port_brings_it_back_within_30_s),
@@ -479,6 +585,7 @@ int main(void)
 		TEST(no_answer_becomes_empty),
 		TEST(a_silent_instance_does_not_count_as_preferred),
 		TEST(an_omission_brings_no_silent_instance_back),
+		TEST(closed_instances_leave_the_floor_to_the_others),
 		TEST(a_round_trip_of_2_s_closes_no_open_port),
 		TEST(loss_closes_no_open_port),
 		TEST(a_port_that_has_replied_needs_three_misses),
