@@ -6,15 +6,23 @@ Every situation must end in one cluster, which has all hosts and everything that
 No start script may exit. Arguments select runs, such as etcd_staggered.
 """
 
+import contextlib
+import statistics
+import threading
+import time
+
 from addresses.programs import Failed, member_name
 from harness import becomes_true, check, say
 from lab import BOUND_S, Net, run, scene
+from networks.answers import A, resolve
 from networks.job import command
 from networks.wiring import isolate
 from peer_hosts import CONF, Peer, cut_power
-from peer_programs import Etcd, Nats, Postgres, Rabbit
+from peer_programs import Etcd, Nats, Postgres, Rabbit, UpgradedPostgres
 
 FORMING_S = 240
+PROMOTIONS = 10
+LOOKUP_GAP_S = 0.01
 
 
 class Cluster:
@@ -105,7 +113,8 @@ def grow(cluster):
 def change_primary(cluster, old, new):
     demote, promote = cluster.program.commands
     old.sh(demote)
-    check("a demoted primary no longer finds itself under the name", old.has("service pg-primary==0"))
+    check("a demoted primary no longer finds itself under the name",
+          old.has("service pg==0 where tag=primary"))
     old.script.wait(BOUND_S)
     new.sh(promote)
     cluster.launch(old)
@@ -126,6 +135,67 @@ def life(cluster):
     cluster.claim_one("a power cut of all hosts")
     if has_primary:
         check("the name stays with the new primary", cluster.program.view(first)[0] == member_name(third))
+
+
+@contextlib.contextmanager
+def looking_up(host, names):
+    """Yields a list that grows by (time, {name: addresses}) every LOOKUP_GAP_S."""
+    def look():
+        while not is_over.wait(LOOKUP_GAP_S):
+            answers.append((time.monotonic(), {name: resolve(host, name, A)[name] for name in names}))
+
+    answers, is_over, thread = [], threading.Event(), threading.Thread(target=look)
+    thread.start()
+    try:
+        yield answers
+    finally:
+        is_over.set()
+        thread.join()
+
+
+def promote(cluster, old, new, waits):
+    """Returns, for each name, the seconds that a third host named the stopped primary, and named two."""
+    def seconds(holds):
+        return sum(end - at for (at, answer), (end, _) in zip(answers, answers[1:]) if holds(at, answer))
+
+    program, watcher = cluster.program, cluster.hosts[2]
+    names, (demote, promotion) = (program.PRIMARY, program.FORMER), program.commands
+    stop, wait = demote.split("&&\n")
+    with looking_up(watcher, names) as answers:
+        old.sh(stop)
+        stopped = time.monotonic()
+        if waits:
+            old.sh(wait)
+        new.sh(promotion)
+        assert becomes_true(lambda: answers[-1][1] == dict.fromkeys(names, [new.address()]),
+                            FORMING_S) is not None, answers[-1]
+    old.script.wait(BOUND_S)
+    cluster.launch(old)
+    cluster.claim_one("a promotion" if waits else "a promotion without the wait")
+    return {name: (seconds(lambda at, answer: at >= stopped and old.address() in answer[name]),
+                   seconds(lambda _, answer: len(answer[name]) > 1)) for name in names}
+
+
+def promotions(cluster):
+    """The page's steps, and the same without their wait, as a failover manager would take them."""
+    old, new, third = cluster.hosts
+    cluster.start(cluster.hosts)
+    cluster.claim_one("a cold start")
+    for waits in True, False:
+        trials = []
+        for _ in range(PROMOTIONS):
+            trials.append(promote(cluster, old, new, waits))
+            old, new = new, old
+        for name in trials[0]:
+            stale, both = (f"{statistics.median(times):.2f} s ({max(times):.2f})"
+                           for times in zip(*(trial[name] for trial in trials)))
+            say(f"{name}, {'with' if waits else 'without'} the wait: old primary {stale}, two {both}")
+        if waits:
+            check("the page's steps never name two primaries",
+                  not any(trial[cluster.program.PRIMARY][1] for trial in trials))
+    failing = [row["service"] for row in third.kith("check")["checks"]
+               if row["health"] != "passing" and not row.get("tag")]
+    check("only the former recipe fails a check on a standby", failing == ["pg-primary"], failing)
 
 
 def staggered(cluster):
@@ -173,7 +243,7 @@ def isolated_network(*arguments):
     return Net(*arguments)
 
 
-def scene_of(program, situation):
+def scene_of(program, situation, conf=CONF):
     def story(lab):
         try:
             situation(Cluster(lab, program))
@@ -186,9 +256,10 @@ def scene_of(program, situation):
                 host.end_programs()
 
     story.__name__ = f"{type(program).__name__.lower()}_{situation.__name__}"
-    return scene([story], hosts=4, cluster=False, conf=CONF + program.conf, host=Peer,
+    return scene([story], hosts=4, cluster=False, conf=conf + program.conf, host=Peer,
                  network=isolated_network)
 
 
 run(*(scene_of(program(), situation) for program in (Etcd, Nats, Rabbit, Postgres)
-      for situation in (life, staggered, early_partition, late_partition)))
+      for situation in (life, staggered, early_partition, late_partition)),
+    scene_of(UpgradedPostgres(), promotions, conf=""))

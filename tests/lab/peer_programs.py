@@ -132,7 +132,7 @@ class Rabbit(Program):
 class Postgres(Program):
     section, service = "PostgreSQL 18", "pg"
     has_founder = True
-    PRIMARY = "pg-primary.service.kith.internal"
+    PRIMARY = "primary.pg.service.kith.internal"
 
     def __init__(self):
         conf, check, self.script, *self.commands = recipes("kith-peers.7", self.section)
@@ -158,9 +158,22 @@ class Postgres(Program):
 
     def view(self, host):
         primaries = [record["data"].split()[-1] for record in
-                     host.kith("dns", "pg-primary.service", "SRV")["answers"]]
-        if not host.has("service pg-primary==1") or not primaries:
+                     host.kith("dns", self.PRIMARY, "SRV")["answers"]]
+        if not host.has("service pg==1 where tag=primary") or not primaries:
             raise Failed(f"{host.name} does not know exactly one primary")
         standbys = self.query(host, self.PRIMARY,
                               "select pid from pg_stat_replication where state = 'streaming'")
         return primaries[0].rstrip("."), 1 + len(standbys)
+
+
+class UpgradedPostgres(Postgres):
+    """Also has the second service of release 1.7.0's recipe, as hosts do until all clients have moved."""
+    FORMER = "pg-primary.service.kith.internal"
+
+    def __init__(self):
+        super().__init__()
+        self.conf += f"""[service.pg-primary]
+port = 5432
+check.exec = sh {self.check_file.name} || exit 2
+check.interval = 1s
+"""
