@@ -80,6 +80,18 @@ def lose_instances(browser, directory):
     browser.shows("until its drain ends", "!by('members').innerText.includes('drained')")
 
 
+def override(browser, directory):
+    kith = functools.partial(ask, directory, "web-1", "override", "web")
+    toggle = "by('services').items.get('web').querySelector('summary').click()"
+    kith("--weight", "7")
+    browser.shows("an override is noted", "by('problems').innerText.includes('web is overridden: weight 7')")
+    browser.look(toggle)
+    browser.shows("and marks its instance", r"/web-1 \S+ passing, overridden/.test(by('services').innerText)")
+    kith("--reset")
+    browser.shows("until it is reset", "!document.body.innerText.includes('overridden')")
+    browser.look(toggle)
+
+
 def scale_down(browser, directory):
     kith = functools.partial(ask, directory)
     kith("web-2", "register", "db", "--port", "83")
@@ -113,6 +125,7 @@ def tell(url, own_pid, other_pid, big_url, directory):
     browser.shows("the service is listed", "document.getElementById('services').innerText.startsWith('web')")
 
     lose_instances(browser, directory)
+    override(browser, directory)
 
     typed = "document.getElementById('filter').value = '{}'; " \
         "document.getElementById('filter').dispatchEvent(new Event('input', {{bubbles: true}}))"
