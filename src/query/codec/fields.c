@@ -26,7 +26,7 @@ bool kith_field_is_secret(enum kith_field_id id)
 static bool has_scheme(const char *text, const char *scheme)
 {
 	for (; *scheme != '\0'; text++, scheme++)
-		if (kith_ascii_lower(*text) != *scheme)
+		if (kith_ascii_lower(*text) != (uint8_t)*scheme)
 			return false;
 	return true;
 }
