@@ -90,7 +90,7 @@ EXTRA_DIST += %D%/fuzz_rpc.in %D%/fuzz_rpc.repro
 
 fuzz_programs += %D%/fuzz_services
 tests_fuzz_fuzz_services_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
-EXTRA_DIST += %D%/fuzz_services.in
+EXTRA_DIST += %D%/fuzz_services.in %D%/fuzz_services.repro
 
 fuzz_programs += %D%/fuzz_check
 tests_fuzz_fuzz_check_SOURCES = %D%/fuzz_check.c src/fetch/grpc.c src/fetch/request.c

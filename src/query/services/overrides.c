@@ -162,7 +162,8 @@ int kith_overrides_restore(struct kith_offers *o, kith_us now, const char *id, c
 	int rc;
 
 	KITH_ASSERT(strlen(reason) < sizeof(wanted.reason));
-	if (kith_override_read(map, &wanted.override, why) != 0)
+	if (!kith_text_is_valid(id, strlen(id)) || !kith_text_is_line(reason, strlen(reason)) ||
+	    kith_override_read(map, &wanted.override, why) != 0)
 		return KITH_EMALFORMED;
 	wanted.drained_until = restored_end(o, now, map);
 	memcpy(wanted.reason, reason, strlen(reason) + 1);
