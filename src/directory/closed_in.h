@@ -40,6 +40,9 @@ void kith_closed_review(struct kith_directory *d, struct kith_listed_member *m);
 /* The member has other addresses. The caller then updates its instances, and after a move of the
  * local node queues all members for a review. */
 void kith_closed_on_move(struct kith_directory *d, struct kith_listed_member *m);
+/* Repeats the tests of the member's silent ports if it was away in `old`, and is back. */
+void kith_closed_follow(struct kith_directory *d, struct kith_listed_member *m,
+			const struct kith_member *old);
 void kith_closed_drop(struct kith_directory *d, struct kith_listed_member *m);
 
 /* --- for the tests --- */

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/mem.h"
+#include "base/time.h"
 #include "directory/address.h"
 #include "directory/closed_in.h"
 #include "directory/external.h"
+
+#define RETURN_REST_US (5 * KITH_SECOND) /* between the tests of a member that keeps returning */
 
 /* --- the table --- */
 
@@ -165,6 +168,25 @@ void kith_closed_review(struct kith_directory *d, struct kith_listed_member *m)
 		if (number != 0 && !e->offer.service.maintenance &&
 		    e->offer.service.health != KITH_SERVICE_CRITICAL)
 			kith_closed_port_add(d, m, has_missed ? number : KITH_CLOSED_GOSSIP, false);
+	}
+}
+
+static bool is_away(const struct kith_member *m)
+{
+	return m->silent || m->status != KITH_STATUS_ALIVE;
+}
+
+void kith_closed_follow(struct kith_directory *d, struct kith_listed_member *m,
+			const struct kith_member *old)
+{
+	if (!is_away(old) || is_away(&m->member))
+		return;
+	for (uint32_t i = 0; i < kith_ranked_count(m->closed.ports); i++) {
+		struct kith_closed_port *p =
+			kith_closed_port_of_member(kith_ranked_at(m->closed.ports, i));
+
+		if (p->misses_left == 0)
+			kith_closed_port_schedule(&d->closed, p, p->tested_at + RETURN_REST_US);
 	}
 }
 
