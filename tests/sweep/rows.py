@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import time
 from pathlib import Path
 
 from host import HISTORY_KIB, PORT, Host, until
@@ -91,6 +92,24 @@ def register_keyed(host):
     if '"outcome_unknown"' in text:
         return host.run("register db:81 --idempotency-key two")
     return status, text
+
+
+def drain_briefly(host):
+    """Also reaches the write at the drain's end. If kithd dies, the next start finds that end passed."""
+    def has_ended():
+        with contextlib.suppress(KeyError, ValueError):  # the fault may kill it meanwhile
+            return not host.ask("services?all=true")["services"][0]["maintenance"]
+        return host.member.has_ended()
+
+    status, text = host.run("drain web --duration 1s")
+    time.sleep(1)  # the drain's own time
+    until(has_ended, "the end of the drain")
+    return (status, text) if status else host.stop()
+
+
+def register_role(host):
+    """Nothing listens at the check's URL, so the tag does not come and go."""
+    return host.run(f"register web:80 --check-tag primary=http://{host.ip}:{PORT + 3}/")
 
 
 def peer_arrives(host):
@@ -225,6 +244,9 @@ SIGNER = {"authority's keys": listing("key list" + SIGN, "keys", "id", "sends"),
 ROTATED = {"the authority has the sending key": authority_has_sending_key}
 HUBS = {**SIGNER, **LOG, "seeds in use": seeds_in_use}
 MEMBERS = {"members": members}
+OVERRIDE = "override web --weight 7 --tag canary --meta k=v"
+OVERRIDES = {"overrides": listing("override", "overrides", "id", "weight", "tag", "meta", "reason")}
+TIMED_DRAIN = "drain web --duration 10d --reason timed"
 
 
 def status_of(line):
@@ -323,6 +345,17 @@ ROWS = [
     Row("drain", WEB, "drain", START, covers="maintenance"),
     Row("drain-consul", WEB, request("PUT", "/v1/agent/service/maintenance/web?enable=true"), START),
     Row("undrain", [*WEB, "drain web"], "undrain web", START),
+    Row("drain-timed", WEB, TIMED_DRAIN, START, OVERRIDES),
+    Row("drain-timed-host", WEB, "drain --duration 10d --reason timed", START, OVERRIDES),
+    Row("drain-expires", WEB, drain_briefly, START, OVERRIDES, keeps_view=True, waits=True),
+    Row("undrain-timed", [*WEB, TIMED_DRAIN], "undrain web", START, OVERRIDES),
+    Row("override", WEB, OVERRIDE, START, OVERRIDES),
+    Row("override-http", WEB, request("POST", "/kith/v1/override", {"id": "web", "weight": 7}), START,
+        OVERRIDES),
+    Row("override-reset", [*WEB, OVERRIDE], "override web --reset", START, OVERRIDES),
+    Row("deregister-overridden", [*WEB, OVERRIDE], "deregister web", START, OVERRIDES),
+    Row("register-overridden", [*WEB, OVERRIDE, "deregister web"], "register web:81", START, OVERRIDES),
+    Row("register-role", WEB, register_role, START, {"checks": listing("check", "checks", "id", "tag")}),
     Row("tag", WEB, "tag set --persist k=v", START, covers="tags"),
     Row("check", [*FOUNDED, START, "register web:80 --check-ttl 1h", "check web pass"],
         "check web fail", START),
@@ -359,6 +392,7 @@ ROWS = [
     Row("pair-authority", [*AUTHORITY, *NEW_KEY], "key add new.key" + SIGN, parts=SIGNER,
         rival="authority seeds {other-seed}"),
     Row("pair-services", WEB, "register db:81", START, rival="drain web"),
+    Row("pair-override", WEB, OVERRIDE, START, OVERRIDES, rival="register web:81"),
 ]
 ROWS += [dataclasses.replace(row, name=row.name + "-swapped", step=row.rival, rival=row.step)
          for row in ROWS if row.rival]

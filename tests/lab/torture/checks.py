@@ -25,7 +25,7 @@ from . import calls, operations, watchers
 from .calls import Request, get
 from .hosts import SESSION
 from .model import REFUSED, Violation, require
-from .operations import CHECKED, IDS, INITIAL
+from .operations import CHECKED, IDS, INITIAL, OVERRIDDEN
 
 POLL_S = .2
 PATIENCE_S = 90  # a host waits about a minute for a missing event
@@ -85,6 +85,29 @@ def mend_all(c):
 # ---- rule 1: acknowledged means kept
 
 
+def observe_overrides(d):
+    facts = {}
+    for row in calls.send(d, Request("rpc", "kith.override", {}, None), calls.ANSWER_S).body["overrides"]:
+        values = row.get("weight"), "canary" in row["tag"] or None, row["meta"].get("o")
+        facts.update({(kind, row["id"]): value for kind, value in zip(OVERRIDDEN, values)})
+        if row["id"] == "fixed" and row.get("drained_until"):
+            facts["timed drain", "fixed"] = row["reason"]
+    return facts
+
+
+def records_are_composed(d, facts):
+    """The published records have the overrides, the timed drain and the check's tag."""
+    for s in get(d, watchers.SERVICES)["services"]:
+        if s["self"]:
+            weight, has_tag, text = (facts.get((kind, s["id"])) for kind in OVERRIDDEN)
+            tags = ["canary"] * bool(has_tag) + ["primary"] * (s["id"] == "fixed" and d.role.exists())
+            require((s["weight"], s["tags"], s["meta"].get("o")) == (weight or 1, tags, text),
+                    "3 true: a published record", f"{d.name} has {s}, not {weight, tags, text}")
+        if s["self"] and s["id"] == "fixed":
+            is_drained = ("timed drain", "fixed") in facts or ("drain", "host") in facts
+            require((s["maintenance"], s["health"]) == (is_drained, "passing"), "3 true: a timed drain", s)
+
+
 def observe(d):
     """Reads the facts of the model from the daemon that owns them."""
     member = get(d, f"members/{d.id}")["member"]
@@ -95,13 +118,14 @@ def observe(d):
     own.pop("odd", None)
     facts = {("tag" if key[0] == "t" else "stored tag", key): value for key,
              value in member["tags"].items()}
+    facts.update(observe_overrides(d))
     if "host_drained" in problems(d):
         facts["drain", "host"] = True
     for check in get(d, "checks")["checks"]:
         if check["service"] in CHECKED:
             note = None if check["health"] == "passing" else check["output"]
             facts["check", check["service"]] = check["health"], note
-        else:
+        elif not check.get("tag"):
             facts["host check", check["id"]] = True
     for sid, s in own.items():
         facts["service", sid] = s["port"], s["meta"].get("m")
@@ -120,6 +144,7 @@ def facts_are_kept(c, d):
     hidden += [key for key in d.facts if key[0] == "delegation"]
     require(d.session is None or SESSION in own, "1 kept: a session", f"{d.name} lacks its service")
     d.facts.compare(d.name, facts, hidden)
+    records_are_composed(d, facts)
     for sid in own.keys() & CHECKED:
         s, (health, note) = own[sid], facts.get(("check", sid), INITIAL)
         require(s["maintenance"] or ("drain", "host") not in facts, "3 true: a host's drain", s)
@@ -238,6 +263,7 @@ def nothing_warns(d, is_rotating):
     require(bool(found.pop("restart_needed", None)) == is_pending, "3 true: settings that need a restart",
             f"{d.name} started with {d.started_with} and has {d.settings}")
     asked_for = ["host_drained", "check_failing", "service_unavailable"]  # by drains and reports
+    asked_for += ["overridden"] * bool(observe_overrides(d))
     asked_for += ["rotation_unfinished"] * is_rotating
     asked_for += ["unknown_key"] * ("old key" in d.excuses)
     for code in [*asked_for, *["duplicate_identity"] * ("rewound" in d.excuses and not has_rival(d))]:

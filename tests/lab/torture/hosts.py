@@ -25,8 +25,12 @@ allow = yes
 max-members = {max_members}
 [node]
 tag = conf={tag}
+[checks]
+exec = yes
 [service.fixed]
 port = {port}
+check.interval = 1s
+check.tag.primary = test -e {role}
 """
 HANDLERS = "[events]\nrun = user=cat >>handled\n[echo]\nrun = query:echo=cat\n"
 
@@ -43,6 +47,7 @@ class Daemon:
         self.host, self.socket, self.top = host, host.socket, Path(host.state)
         self.disk = self.top / "disk"
         self.state, self.backup = self.disk / "state", self.top / "backup"
+        self.role = self.top / "primary"  # while it exists, a check tags the service fixed
         self.disk.mkdir(parents=True)
         (self.top / "handlers.conf").write_text(HANDLERS)
         (self.top / "handled").touch()
@@ -72,7 +77,7 @@ class Daemon:
 
     def configure(self, more="", **settings):
         self.settings = {**self.settings, **settings}
-        (self.top / "new.conf").write_text(CONF.format(**self.settings) + more)
+        (self.top / "new.conf").write_text(CONF.format(role=self.role, **self.settings) + more)
         (self.top / "new.conf").rename(self.top / "kith.conf")
 
     def set_disk(self, mode):

@@ -22,6 +22,7 @@ TEXTS = [*LINES, "tab\there", "line\nbreak", "\x1b[31mred", "c1\x9b31m", "del\x7
 BYTES = [*(text.encode() for text in TEXTS), b"nul\0byte", b"\xff\xfe\xc3"]
 IDS = ["web-a", "web-b"]
 CHECKED = [*IDS, SESSION]  # the services that get reports and drains
+OVERRIDDEN = ["weight", "added tag", "added meta"]  # the kinds of an override's cells
 INITIAL = ("critical", "not checked yet")  # a check's health and note before its first report
 
 
@@ -176,7 +177,43 @@ def drain_host(c, d, rng):
                           consul(c, rng, f"agent/maintenance?enable={str(is_on).lower()}")])
     ends_all = not is_on and "/v1/agent/" not in request.target  # only kith undrain ends them
     ended = {("drain", sid): lambda old: old and "" for sid in CHECKED if ends_all}
+    ended.update({("timed drain", "fixed"): None} if ends_all else {})
     change_drain(c, d, request, {("drain", "host"): is_on or None, **ended})
+
+
+@step(4)
+def drain_for_a_time(c, d, rng):
+    """The next settling waits for the end of a short drain, and must still find a long one."""
+    seconds, reason = rng.choice([0, 1, 864000, 864000]), f"r{next(c.numbers)}"
+    request = native(c, rng, "kith.maintenance", {"id": "fixed", "on": False}, ["undrain", "fixed"])
+    if seconds:
+        request = native(c, rng, "kith.maintenance",
+                         {"id": "fixed", "on": True, "reason": reason, "duration_ms": seconds * 1000},
+                         ["drain", "fixed", "--reason", reason, "--duration", f"{seconds}s"])
+    is_blocked = not seconds and d.facts["drain", "host"].live != {None}
+    change(c, d, request, {("timed drain", "fixed"): reason if seconds > 1 else None},
+           refusals=["refused"] * is_blocked)
+
+
+@step(6, "kith.override")
+def override(c, d, rng):
+    """An override outlives its service, but only a registered service can get one."""
+    sid, weight, text = some_id(d, rng), rng.randrange(2, 1000), rng.choice(TEXTS)
+    arguments, words, changes = rng.choice([
+        ({"weight": weight}, ["--weight", str(weight)], {"weight": weight}),
+        ({"tag": ["canary"]}, ["--tag", "canary"], {"added tag": True}),
+        ({"meta": {"o": text}}, ["--meta", f"o={text}"], {"added meta": text}),
+        ({"reset": True}, ["--reset"], dict.fromkeys(OVERRIDDEN))])
+    request = native(c, rng, "kith.override", {"id": sid, **arguments}, ["override", sid, *words])
+    change(c, d, request, {(kind, sid): value for kind, value in changes.items()}, ("service", sid))
+
+
+@step(3)
+def change_role(_, d, __):
+    if d.role.exists():
+        d.role.unlink()
+    else:
+        d.role.touch()
 
 
 @step(2, "/v1/catalog/register", "/v1/catalog/deregister")

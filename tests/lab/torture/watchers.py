@@ -13,7 +13,7 @@ CONSUL = "/v1/health/service/web"
 
 def native_view(document):
     return {(s["node"], s["id"]): (s["port"], s["meta"], s["health"], s["note"], s["maintenance"],
-                                   s["usable"])
+                                   s["usable"], s["weight"], s["tags"])
             for s in document["services"]}
 
 
