@@ -74,6 +74,9 @@ void kith_socket_prefer_public(int fd, const struct kith_addr *a)
 bool kith_socket_gossip_options(int fd, const struct kith_addr *a)
 {
 	kith_socket_prefer_public(fd, a);
+	/* Without the called address, the kernel chooses the source; see host/sources.h. */
+	(void)(a->family == 4 ? kith_socket_set(fd, IPPROTO_IP, IP_PKTINFO, 1)
+			      : kith_socket_set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1));
 	if (a->family == 4)
 		return kith_socket_set(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT) &&
 		       kith_socket_set(fd, IPPROTO_IP, IP_RECVERR, 1);

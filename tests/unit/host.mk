@@ -32,3 +32,8 @@ unit_tests += %D%/host/test_host_spare
 tests_unit_host_test_host_spare_LDADD = $(host_ldadd)
 tests_unit_host_test_host_spare_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_view \
 	-Wl,--wrap=kith_node_members,--wrap=kith_node_member,--wrap=kith_node_reach,--wrap=kith_node_seeds
+
+unit_tests += %D%/host/test_host_sources
+tests_unit_host_test_host_sources_LDADD = $(host_ldadd)
+tests_unit_host_test_host_sources_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_is_hub \
+	-Wl,--wrap=kith_node_seeds,--wrap=kith_route_source
