@@ -123,6 +123,11 @@ def regions(lab, mesh):
     check("an address that misses pings is no update", " member.updated " not in far.log_tail(1000),
           far.log_tail())
     reloads(near)
+    if mesh == "partial":
+        set_zones(far, "east-*")
+        expect(far, PUBLIC)
+        explains(far, "h1.node", "because that address does not answer this host's pings")
+        set_zones(far, "west-*")
 
     # A server without IPv6 gets an address list of its own.
     command(owner, "deregister", "web")

@@ -147,25 +147,26 @@ void kith_omissions_of_region(struct kith_writer *w, const struct kith_directory
 			      uint8_t family)
 {
 	const bool has_zones = kith_regions_are_on(&d->regions);
+	const bool is_outside = kith_regions_is_outside(&d->regions, m);
+	const bool is_by_pings = !is_outside && kith_regions_reorders(&d->regions, m, family);
 	char reason[KITH_ZONE_MAX + 64];
 	struct kith_addr given;
 	uint8_t chosen, other;
 
-	if (!(has_zones || kith_regions_reorders(&d->regions, m, family)) ||
-	    !kith_regions_find_pair(m, family, &chosen, &other) ||
+	if (!(has_zones || is_by_pings) || !kith_regions_find_pair(m, family, &chosen, &other) ||
 	    kith_addr_same_host(&m->addrs[chosen], &m->addrs[other]))
 		return;
 	given = own_addrs.len > 0 ? first_of_family(own_addrs, family) : m->addrs[chosen];
 	snprintf(reason, sizeof(reason), "%s%s is %s this host's private network",
 		 m->zone[0] != '\0' ? "zone " : "a member without a zone", m->zone,
-		 kith_regions_is_outside(&d->regions, m) ? "not on" : "on");
-	if (kith_addr_same_host(&given, &m->addrs[chosen]) && !has_zones)
+		 is_outside ? "not on" : "on");
+	if (kith_addr_same_host(&given, &m->addrs[chosen]) && is_by_pings)
 		write_choice(w, m, given, m->addrs[other],
 			     "that address does not answer this host's pings",
-			     "to choose by zone instead, set answers.private-zones");
+			     "if that address should work, allow UDP to its gossip port");
 	else if (kith_addr_same_host(&given, &m->addrs[chosen]))
 		write_choice(w, m, given, m->addrs[other], reason, "see answers.private-zones");
-	else if (kith_addr_same_host(&given, &m->addrs[other]) && has_zones)
+	else if (kith_addr_same_host(&given, &m->addrs[other]) && !is_by_pings)
 		write_choice(w, m, given, m->addrs[chosen],
 			     "the instance is registered with that address",
 			     "to follow answers.private-zones, register it without an address");

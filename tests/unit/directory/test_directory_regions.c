@@ -168,8 +168,23 @@ static void without_zones_the_first_address_that_answers_leads(void **state)
 	assert_true(gives("n4.node.kith", "fd00::4") && gives("n4.node.kith", "2001:db8::4"));
 	advertise(FAR, (const char *[]){PRIVATE, PUBLIC, "198.51.100.4", NULL});
 	assert_true(prefers("n4.node.kith", PUBLIC, "198.51.100.4"));
+}
+
+/* All members without a zone count as one zone, although they share no network. */
+static void pings_decide_inside_the_private_zones(void **state)
+{
+	(void)state;
 	configure("b");
 	assert_true(prefers("n4.node.kith", PRIVATE, PUBLIC));
+	w.rpc.node->unanswered = 1 << 0;
+	settle();
+	assert_true(prefers("n4.node.kith", PUBLIC, PRIVATE));
+	assert_true(explains("because that address does not answer"));
+	assert_true(becomes(PRIVATE_FIRST, PUBLIC_FIRST));
+	assert_true(stays("\221" PACKED_PRIVATE));
+	configure("c");
+	assert_true(explains("because zone b is not on this"));
+	assert_true(becomes("\221" PACKED_PRIVATE, "\221" PACKED_PUBLIC));
 }
 
 static bool reach_raises_the_index(enum kith_reach reach)
@@ -200,6 +215,7 @@ int main(void)
 		TEST(another_region_gets_the_public_address_for_the_private_one),
 		TEST(the_explanation_names_no_empty_zone),
 		TEST(without_zones_the_first_address_that_answers_leads),
+		TEST(pings_decide_inside_the_private_zones),
 		TEST(the_datagram_of_a_quiet_laptop_raises_no_index),
 	};
 
