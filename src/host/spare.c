@@ -278,6 +278,16 @@ static void add_port(struct kith_spare_plan *plan, kith_us now, struct port *p)
 	plan->fds[plan->count++] = p->fd;
 }
 
+struct kith_spare_plan kith_spare_move(struct kith_spare *s, kith_us now,
+				       const struct kith_addr *local)
+{
+	struct kith_spare_plan plan = {0};
+
+	add_port(&plan, now, fresh_port(s, now, local));
+	plan.uses_gossip_port = plan.count == 0;
+	return plan;
+}
+
 struct kith_spare_plan kith_spare_plan(struct kith_spare *s, kith_us now,
 				       const struct kith_addr *local, const struct kith_addr *to)
 {
@@ -293,11 +303,8 @@ struct kith_spare_plan kith_spare_plan(struct kith_spare *s, kith_us now,
 	detour = take_detour(s, now, to, f);
 	if (detour != DETOUR_NONE)
 		f->was_moved = detour == DETOUR_MOVE;
-	if (detour == DETOUR_MOVE) {
-		add_port(&plan, now, fresh_port(s, now, local));
-		plan.uses_gossip_port = plan.count == 0;
-		return plan;
-	}
+	if (detour == DETOUR_MOVE)
+		return kith_spare_move(s, now, local);
 	plan.uses_gossip_port = f->port == NULL || take_return(f, now) ||
 				(detour == DETOUR_COPY && f->return_gap_us < return_late_us);
 	add_port(&plan, now, f->port);
@@ -366,10 +373,11 @@ void kith_spare_on_datagram(struct kith_spare *s, kith_us now, int fd, const str
 
 void kith_spare_tick(struct kith_spare *s, kith_us now)
 {
-	if (now < s->tick_at || kith_node_mesh(s->node) != KITH_MESH_PARTIAL)
+	if (now < s->tick_at)
 		return;
 	s->tick_at = now + tick_gap_us;
-	follow_members(s);
+	if (kith_node_mesh(s->node) == KITH_MESH_PARTIAL)
+		follow_members(s);
 	for (struct port *p = s->ports; p < s->ports + KITH_SPARES_MAX; p++)
 		if (p->fd >= 0 && now - p->sent_at >= idle_us)
 			close_port(s, p);

@@ -12,7 +12,8 @@
  * - The gossip port is tried again at doubling intervals, and takes over when it gets an answer.
  *   If only a datagram without an original was answered, the first try waits until the flow is gone.
  *
- * Only a partial mesh can do this, because only there do members answer to a datagram's source.
+ * Only a partial mesh can do this, because only there do members answer to a datagram's source. In a
+ * full mesh, host/port_choice.h decides, and this file only lends the sockets.
  * Spare ports send only to advertised addresses, so firewall rules for those ports still hold.
  */
 #ifndef KITH_HOST_SPARE_H
@@ -42,6 +43,9 @@ void kith_spare_free(struct kith_spare **s);
 /* Notes a datagram to `to`, and chooses its ports. `local` is the address of the gossip socket. */
 struct kith_spare_plan kith_spare_plan(struct kith_spare *s, kith_us now,
 				       const struct kith_addr *local, const struct kith_addr *to);
+/* Returns the plan that sends from a recent spare port alone, if one can be opened. */
+struct kith_spare_plan kith_spare_move(struct kith_spare *s, kith_us now,
+				       const struct kith_addr *local);
 /* Notes a datagram from any socket. Call it after the node has got that datagram with the same
  * `now`, which no earlier input may have had: the node's result shows whether it was authentic. */
 void kith_spare_on_datagram(struct kith_spare *s, kith_us now, int fd,

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 """A NAT keeps a flow that leads nowhere, and kith's own datagrams keep that flow alive.
 
-A partial mesh leaves the flow through a spare port. A full mesh names the command that deletes it.
+kith leaves the flow through a spare port. If that fails in a full mesh, a hint deletes the flow.
 """
 
 import os
@@ -222,6 +222,7 @@ def full_mesh(lab):
 def hint_deletes_the_flows(lab):
     seed, _, container = lab.hosts
     lab.wait_rounds(4, BOUND_S, "each pair has a flow")
+    container.site.filter(f"iifname wan udp sport != {PORT} drop")
     returns_elsewhere(container)
     until(lambda: problem(container, "udp_blocked") or problem(seed, "udp_blocked"))
     hint = (problem(container, "udp_blocked") or problem(seed, "udp_blocked"))["hint"]
@@ -231,6 +232,23 @@ def hint_deletes_the_flows(lab):
     container.site.run("sh", "-c", command)
     wait_none(lambda: [h.name for h in lab.hosts if problem(h, "udp_blocked")], "which ends the problem")
     nat.status(lab)
+    container.site.run("nft", "flush chain inet lab filter_forward")
+
+
+def container_returns_in_a_full_mesh(lab):
+    *peers, container = lab.hosts
+
+    def has_udp(peer):
+        return all(source.command("ping", target.name).returncode == 0
+                   for source, target in ((peer, container), (container, peer)))
+
+    for time in "once", "again, while its peers use spare ports":
+        returns_elsewhere(container)
+        with nat.no_failure(lab):
+            wait_none(lambda: [h.name for h in peers if not has_udp(h)],
+                      f"UDP works after the container has moved {time}")
+            nat.status(lab)
+    nat.events_and_queries(lab)
 
 
 if not shutil.which("conntrack", path=os.environ["PATH"] + ":/usr/sbin:/sbin"):
@@ -239,4 +257,4 @@ run(nat_scene([contained_hub, container_of_the_hub_returns, host_of_the_hub_rebo
     nat_scene([two_homes, router_changes_its_uplink, only_hub_is_out_of_reach], hosts=3),
     nat_scene([box_boots_before_its_router], hosts=3),
     nat_scene([public_peers, gossip_port_returns, container_returns_among_public_peers], hosts=3),
-    nat_scene([full_mesh, hint_deletes_the_flows], hosts=3))
+    nat_scene([full_mesh, hint_deletes_the_flows, container_returns_in_a_full_mesh], hosts=3))

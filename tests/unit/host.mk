@@ -37,3 +37,8 @@ unit_tests += %D%/host/test_host_sources
 tests_unit_host_test_host_sources_LDADD = $(host_ldadd)
 tests_unit_host_test_host_sources_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_is_hub \
 	-Wl,--wrap=kith_node_seeds,--wrap=kith_route_source
+
+unit_tests += %D%/host/test_host_port_choice
+tests_unit_host_test_host_port_choice_LDADD = $(host_ldadd)
+tests_unit_host_test_host_port_choice_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_stats \
+	-Wl,--wrap=kith_node_symptoms,--wrap=kith_node_members,--wrap=kith_node_member,--wrap=kith_node_port_ping
