@@ -146,7 +146,7 @@ host='admin'
 mkdir "$work/admin/etc/prometheus" "$work/systemd/srv/web"
 eval "$(examples kith-operations.7 MONITORING | sed 's/@web-2/@systemd/; /restart prometheus/d')"
 check "the alerts arrive" grep -q KithMemberFailed "$work/admin/etc/prometheus/kith.rules.yml"
-sed -n '/^#!.bin.sh/,${s/\\e/\\/; s/web-1 .*;/systemd;/; p; /^done/q}' "$top_srcdir/man/kith-operations.7" \
+sed -n '/^#!.bin.sh/,${s/\\e/\\/; s/web-1 web-2 web-3/systemd/; p; /^done/q}' "$top_srcdir/man/kith-operations.7" \
 	>"$work/admin/root/deploy"
 check "the deployment script runs" on admin 'ssh ops@systemd sudo /usr/local/bin/kith register web:80; sh deploy 2'
 

@@ -185,6 +185,10 @@ check "its host cannot stop kithd" on admin '
 	test "$(curl -so /dev/null -w "%{http_code}" -X POST http://192.0.2.2:5485/kith/v1/stop)" = 403'
 check "another host gets no metrics" on web-3 '
 	test "$(curl -so /dev/null -w "%{http_code}" http://192.0.2.2:5485/metrics)" = 401'
+# tests/lab/case_deploy.py runs the whole releases behind proxies, but with a stand-in for ssh.
+follow kith-operations.7 'A canary' 'kith override.*--weight'
+check "another host sees the canary's weight" until_true on web-3 'kith services web --json | grep -E ".weight.: ?256\>"'
+follow kith-operations.7 'A canary' 'kith override.*--reset'
 follow kith-operations.7 'MAINTENANCE OF A HOST'
 follow kith-operations.7 'REHEARSING A FAULT'
 

@@ -7,5 +7,7 @@ from deploy.runner import Plan, run
 
 run([Plan("drain", "restart", ["deployment"]), Plan("run", "restart", ["deployment"]),
      Plan("drain", "steady", ["broken"]), Plan("run", "steady", ["crash", "power"]),
-     Plan("run", "steady", ["broken"]), Plan("router", "restart", ["deployment"])],
+     Plan("run", "steady", ["broken"]), Plan("router", "restart", ["deployment"]),
+     Plan("colours", "steady", ["blue_green"]), Plan("run", "steady", ["timed_drain"]),
+     Plan("drain", "steady", ["canary"]), Plan("run", "steady", ["canary"])],
     [HAProxy, Nginx, Router])

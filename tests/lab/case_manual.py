@@ -25,7 +25,8 @@ import terminal
 from lab import BOUND_S, CRIES, KITHD, becomes_true, check, run, scene, skip
 
 SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
-# contrib/check.d/deb-operate.sh runs kith-operations(7), on hosts with packages and systemd.
+# contrib/check.d/deb-operate.sh runs kith-operations(7), on hosts with packages and systemd,
+# and case_deploy.py runs that page's releases behind proxies.
 # case_networks_page.py runs kith-networks(7), behind NAT and firewalls.
 ELSEWHERE = "kith-operations.7", "kith-networks.7"
 PAGES = [SOURCE / "README.md",

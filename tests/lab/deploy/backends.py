@@ -55,6 +55,9 @@ class Backend(Machine):
     def start(self):
         self.unit = self.spawn("web", "exec " + self.command())
 
+    async def open_site(self):
+        """Takes the workstation's first step, after all backends have started."""
+
     async def stop(self):
         self.unit.terminate()
         await ended(self.unit)
@@ -128,4 +131,39 @@ class Router(Backend):
         self.unit.kill()
 
 
+class Colours(Backend):
+    """Runs the units blue and green. Only the event blue_green suits it."""
+    title = "Blue and green"
+    serving = "v1"
+
+    async def install(self):
+        await super().install()
+        self.link("srv/blue", "web/v1")
+        self.link("srv/green", "web/v1")
+        self.commands = dict(zip(("blue", "green"), re.findall(
+            r"^ExecStart=(.*)", self.displays()[0].replace("\\\n", ""), re.M)))
+        self.units = {}
+
+    def start(self, colours=("blue", "green")):
+        for colour in colours:
+            self.units[colour] = self.spawn(colour, "exec " + self.commands[colour])
+
+    async def open_site(self):
+        self.front.write("switch", self.displays()[1])
+        await self.switch("green", "blue")
+
+    async def switch(self, old, new, status=0):
+        await self.front.run(f"KITH_VIA=ops@web-2 ./switch {old} {new}; test $? = {status}")
+
+    async def restart_green(self, release):
+        self.units["green"].terminate()
+        await ended(self.units["green"])
+        self.link("srv/green", f"web/{release}")
+        self.start(["green"])
+
+    def release(self):
+        return self.serving
+
+
 KINDS = {"drain": Drain, "run": Run, "router": Router}
+ALL_KINDS = {**KINDS, "colours": Colours}

@@ -39,6 +39,7 @@ class Site:
             await backend.install()
             backend.start()
             self.tasks.append(asyncio.create_task(backend.serve_systemctl()))
+        await self.backends[0].open_site()
         self.tasks.append(asyncio.create_task(self.load.run()))
         await self.settle()
         await self.load.collect()
@@ -50,6 +51,21 @@ class Site:
                   for backend in self.backends if backend.release() != "broken"}
         await until(lambda: wanted <= {(r.proxy, r.answer) for r in self.load.requests[first:]},
                     "each proxy uses each working backend")
+
+    async def await_share(self, backend, least, most):
+        """Waits until the backend has answered that many of the last 105 requests of each proxy."""
+        def has_share(proxy):
+            last = [r.answer for r in self.load.requests[first:] if r.proxy == proxy.name and r.answer]
+            return len(last) >= 105 and least <= last[-105:].count(answer) <= most
+
+        first, answer = len(self.load.requests), f"{backend.name}/{backend.release()}"
+        await until(lambda: all(map(has_share, self.proxies)), f"{answer} gets {least} to {most} of 105")
+
+    async def follow(self, display):
+        """Runs the commands of a display, each on the host of its prompt."""
+        machines = {"admin": self.front, **{backend.name: backend for backend in self.backends}}
+        for name, command in COMMAND.findall(display):
+            await machines[name].run(command.replace("/srv/web/", ""))
 
     async def downgrade(self):
         """Returns every host and its running kith commands to the old release. No request counts."""
@@ -188,16 +204,13 @@ async def reboot(site):
 
 
 async def maintenance(site):
-    machines = {machine.name: machine for machine in site.machines}
-    before, after = map(COMMAND.findall, recipes("kith-operations.7", "MAINTENANCE OF A HOST"))
-    victim = machines[before[0][0]]
+    before, after = recipes("kith-operations.7", "MAINTENANCE OF A HOST")
+    victim = site.backends[2]
     async with site.disturbing(victim):
-        for name, command in before:
-            await machines[name].run(command)
+        await site.follow(before)
         await restart_host(site, victim)
     async with site.disturbing(victim):
-        for name, command in after:
-            await machines[name].run(command)
+        await site.follow(after)
         await victim.run(": </dev/tcp/127.0.0.1/8080")  # the steps must not succeed before the program does
 
 
@@ -228,5 +241,52 @@ async def power(site):
     return sent
 
 
+async def canary(site):
+    trial, rest = recipes("kith-operations.7", "A canary")
+    first = site.backends[0]
+    site.front.write("deploy", first.displays()[-1])
+    await site.follow(trial)
+    assert [backend.release() for backend in site.backends] == ["v2", "v1", "v1"]
+    await site.await_share(first, 3, 7)
+    await site.follow(rest)
+    assert [backend.release() for backend in site.backends] == ["v2"] * 3
+    await site.await_share(first, 28, 42)
+
+
+async def blue_green(site):
+    async def expect_only(release, step):
+        """The step's own requests may go anywhere."""
+        await step
+        first = len(site.load.requests)
+        for backend in site.backends:
+            backend.serving = release
+        await site.await_share(site.backends[0], 28, 42)
+        answers = {r.answer[-2:] for r in site.load.requests[first:] if r.answer}
+        assert answers == {release}, f"{answers} answer instead of {release}"
+
+    one, _, last = site.backends
+    await expect_only("v1", asyncio.gather(*(backend.restart_green("broken" if backend is last else "v2")
+                                             for backend in site.backends)))
+    await expect_only("v1", one.switch("blue", "green", status=1))
+    await last.restart_green("v2")
+    await expect_only("v2", one.switch("blue", "green"))
+    await expect_only("v1", one.switch("green", "blue"))
+
+
+async def timed_drain(site):
+    drain, *rest = recipe("kith-operations.7", "For a limited time").splitlines(keepends=True)
+    victim = site.backends[2]
+    await site.follow(drain)
+    await site.await_share(victim, 0, 0)
+    victim.crash()
+    await ended(victim.unit)
+    victim.start()
+    await victim.run("until : </dev/tcp/127.0.0.1/8080; do sleep 0.2; done 2>/dev/null")
+    await site.await_share(victim, 0, 0)
+    await site.follow("".join(rest))
+
+
 EVENTS = {event.__name__: event
           for event in (deployment, broken, rollback, reboot, maintenance, crash, power)}
+# These need kith override, which the previous release lacks, so they are no rows of the table.
+ALL_EVENTS = {**EVENTS, **{event.__name__: event for event in (canary, blue_green, timed_drain)}}

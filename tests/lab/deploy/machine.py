@@ -16,9 +16,15 @@ from lab import BOUND_S, BUILD, KITH, KITHD
 NEW = {"kith": KITH, "kithd": KITHD}
 OLD = {"kith": os.environ.get("OLD_KITH"), "kithd": os.environ.get("OLD_KITHD")}
 ROUTER = os.path.abspath(f"{BUILD}/tests/api/router")
-# As in kith-operations(7), only ops may log in, and the steps need sudo.
+# As in kith-operations(7), only ops may log in, and the steps need sudo. kith remote arranges that itself.
 SSH = """#!/bin/sh
-case $1:$2 in ops@*:sudo) ;; *) echo "$1 $2: Permission denied" >&2; exit 255 ;; esac
+while case $1 in -G) exit ;; -*) ;; *) false ;; esac; do shift; done
+unset KITH_VIA
+case $1:$2 in
+ops@*:"kith remote "*) exec "../${1#*@}.root/enter" sh -c "$2" ;;
+ops@*:sudo) ;;
+*) echo "$1 $2: Permission denied" >&2; exit 255 ;;
+esac
 host=${1#*@}
 shift 2
 echo "$host" >>visited

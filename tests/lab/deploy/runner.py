@@ -15,8 +15,8 @@ import time
 import traceback
 
 from datacenter import add_other_cards
-from deploy.backends import KINDS
-from deploy.events import EVENTS, Site
+from deploy.backends import ALL_KINDS
+from deploy.events import ALL_EVENTS, Site
 from harness import skip_all
 from lab import Lab, Net, Unavailable, _ready, check, finish, say, skip
 
@@ -43,7 +43,7 @@ def judge(site, requests, sent):
 
 
 async def play(lab, plan, proxies):
-    site, results = Site(lab, KINDS[plan.kind], proxies, plan.condition), []
+    site, results = Site(lab, ALL_KINDS[plan.kind], proxies, plan.condition), []
     try:
         for event in plan.events:
             faults, sent, site.restarts = [], None, 0
@@ -52,7 +52,7 @@ async def play(lab, plan, proxies):
                     await site.start()
                 if plan.condition == "upgrade":
                     await site.downgrade()
-                sent = await EVENTS[event](site)
+                sent = await ALL_EVENTS[event](site)
                 await site.settle()
             except Exception:  # any other end would lose the results of all plans
                 faults.append(traceback.format_exc(-2))
@@ -95,8 +95,8 @@ def failures(requests):
 
 def print_table(results, proxies):
     say("For each proxy: the failed requests of one trial, as median (worst).")
-    for event in EVENTS:
-        for kind in KINDS:
+    for event in ALL_EVENTS:
+        for kind in ALL_KINDS:
             if not (trials := [r.requests for r in results if (r.event, r.plan.kind) == (event, kind)]):
                 continue
             row = f"{event:11} {kind:6} {len(trials)} trials, {sum(map(len, trials)):6} requests"
