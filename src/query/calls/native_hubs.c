@@ -48,7 +48,7 @@ static uint32_t count_running_hubs(const struct kith_node *node)
 
 static void refuse(struct kith_request *r, int error)
 {
-	const char *message = kith_strerror(error), *hint = NULL;
+	const char *message = kith_strerror(error), *hint = "";
 
 	if (error == KITH_ESTATE) {
 		message = "this host has network.mesh = full, and so ignores signed hubs";
