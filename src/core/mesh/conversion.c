@@ -29,6 +29,27 @@ void kith_mesh_keep_groups(struct kith_node *n, bool keeps_groups)
 		kith_zone_regroup(n);
 }
 
+/* A group relies on its members to pass news on, and laptops in their homes cannot. So a node that
+ * lacks a path to most of its zone turns to the hubs, as in any partial mesh. */
+void kith_mesh_judge_zone(struct kith_node *n)
+{
+	struct kith_mesh_state *m = n->mesh;
+	uint32_t others = 0, unreachable = 0;
+
+	for (uint32_t i = 0; m->keeps_groups && i < n->peers->count; i++) {
+		const struct kith_peer *p = kith_ring_at(n, i);
+
+		if (p->is_self || p->zone != n->zones->own || !kith_peer_is_up(p))
+			continue;
+		others++;
+		unreachable += !kith_mesh_is_reachable(n, p) && !kith_mesh_is_pending(n, p);
+	}
+	if (m->is_zone_scattered == (2 * unreachable > others))
+		return;
+	m->is_zone_scattered = !m->is_zone_scattered;
+	kith_zone_regroup(n);
+}
+
 static bool is_behind_nat(const struct kith_member_body *body)
 {
 	return (body->profile & KITH_MEMBER_BEHIND_NAT) != 0;
