@@ -7,6 +7,7 @@
 #include "core/local/partner.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
+#include "core/sync/sync.h"
 #include "core/transport/carrier.h"
 #include "core/transport/stream.h"
 #include "core/trust/self.h"
@@ -110,6 +111,8 @@ bool kith_border_needs_no_sync(const struct kith_node *n, const struct kith_stre
 			? !n->join->dials[s->seed].is_forced
 			: s->purpose == KITH_STREAM_FOR_SYNC && s->id != n->partners->stream;
 
+	if (s->sync->is_handout) /* it brings keys to a hub of a converted mesh */
+		return false;
 	/* The stored record must be good enough for a probe, which then revives the member. */
 	return is_search && n->partners->is_joined && !kith_partner_is_waiting(n) && p != NULL &&
 	       kith_zone_is_remote(n, p) && p->record->body.state == KITH_MEMBER_ALIVE &&
