@@ -20,7 +20,7 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"log", NULL, "print each plan, fault and result"},
 	{"trace", NULL, "also print every decision of every node"},
 	{"partial", NULL, "run a partial mesh, with stars and NAT"},
-	{"convert", NULL, "let signed hubs convert the full mesh during the faults"},
+	{"convert", NULL, "convert the full mesh during the faults; with --partial, before them"},
 	{"same-key", NULL, "leave out the rotations of the cluster key"},
 	{"one-link", NULL, "leave out the offices with links of their own, and the steady churn"},
 	{"life", NULL, "run only the second half: restarts, clock steps, expiry and expulsion"},
@@ -94,6 +94,7 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 		plan.hubs = 1 + (plan.hosts > 2 && seed % 2 == 0);
 	else
 		plan.gaps[SWARM_HUBS] = o->converts ? plan.faults_for / 3 : 0;
+	plan.is_converted = o->is_partial && o->converts;
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
 	plan.has_readiness = !o->lacks_readiness;
