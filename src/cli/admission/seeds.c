@@ -14,6 +14,7 @@ struct change {
 	struct kith_cli *c;
 	struct kith_authority_file file;
 	struct kith_hub_change hubs;
+	bool had_hubs; /* the file, before this change */
 };
 
 /* Reads the file again under its lock, so that a concurrent change of its keys is not lost. */
@@ -30,6 +31,7 @@ static enum kith_exit replace(struct change *x, const struct kith_args *a)
 	got = kith_admit_lock_file(x->c, path, &lock);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_read_authority(x->c, path, NULL, f);
+	x->had_hubs = f->hubs.len > 0;
 	if (has_new_seeds)
 		f->seed_count = 0;
 	for (int i = 1; got == KITH_EXIT_YES && i < a->operand_count; i++)
@@ -133,6 +135,9 @@ static enum kith_exit announce(struct change *x)
 			     "%s gives these seeds to new hosts. Existing hosts and tickets keep "
 			     "theirs.",
 			     x->file.path);
+	if (!x->c->json && x->had_hubs)
+		kith_cli_say(x->c, "Each host keeps its partial mesh until it restarts with "
+				   "network.mesh = full.");
 	kith_admit_each_file(x->file.path, name_outdated, x);
 	return KITH_EXIT_YES;
 }
