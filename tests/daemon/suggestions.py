@@ -59,6 +59,7 @@ ELSEWHERE = {
                     ("tests/lab/case_user.py", 'printed(created, "each other host")')),
     "kith authority seeds ADDR": ("tests/lab/case_ssh.py", "kith authority seeds {lab"),
     "kith authority seeds --mesh partial%s": ("tests/daemon/hubs.py", '"--mesh", "partial", "-a", copy'),
+    "kith authority seeds --mesh partial": ("tests/lab/case_conversion.py", "*CURE.split()[1:]"),
     "kith key rotate": ("tests/daemon/rotation.py", '"key", "rotate"'),
     "kith key rotate --grace 0": ("tests/daemon/rotation.py", '"--grace", "0"'),
     "kith renew --all --within 30": ("tests/daemon/advice.py", '"kith renew --all --within 30"'),
@@ -278,6 +279,10 @@ def services(first):
     until(lambda: "drained on h1" in first.run("kith status", (0, 1)))
     check("the status of a drained service leads to its return", "no longer drained" in first.follow(
         first.run("kith status", (0, 1)), "kith undrain ID", ID="db-1"))
+    first.run("kith override db-1 --weight 2")
+    check("the status leads to the overrides",
+          "db-1" in first.follow(first.run("kith status", (0, 1)), "kith override"))
+    first.run("kith override db-1 --reset")
     first.follow(first.refused("kith pick x"), "kith pick", KEY="x")
     first.follow(first.run("kith drain"), "kith undrain")
     first.run("kith tag set --persist rack=4")
