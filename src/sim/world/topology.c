@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/topology.h"
 
+#include "base/addr.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -56,4 +58,36 @@ bool topology_passes(struct net *net, uint32_t from, uint32_t to, struct kith_ad
 		return false;
 	destination->port = port;
 	return true;
+}
+
+void topology_translate(struct net *net, uint32_t host, struct kith_addr outer, uint32_t realm)
+{
+	struct net_host *h = &net->hosts[host];
+
+	net->changes++;
+	net->has_outer = true;
+	h->outer = outer;
+	h->realm = realm;
+	h->has_hairpin = true;
+}
+
+int topology_find_outer(const struct net *net, const struct kith_addr *a)
+{
+	for (uint32_t i = 0; net->has_outer && i < net->count; i++)
+		if (kith_addr_same_host(&net->hosts[i].outer, a))
+			return (int)i;
+	return -1;
+}
+
+bool topology_routes(const struct net *net, uint32_t from, uint32_t to,
+		     const struct kith_addr *destination, struct kith_addr *source)
+{
+	const struct net_host *a = &net->hosts[from], *b = &net->hosts[to];
+	const bool is_to_outer = kith_addr_same_host(destination, &b->outer);
+	const bool is_inside =
+		a->realm == b->realm && a->site == b->site && (a->realm | a->site) != 0;
+
+	if (source != NULL && a->outer.family != 0 && (is_to_outer || !is_inside))
+		*source = kith_addr_make(a->outer.family, a->outer.ip, source->port);
+	return is_to_outer ? !is_inside || b->has_hairpin : b->realm == 0 || a->realm == b->realm;
 }
