@@ -16,7 +16,8 @@
 typedef void (*kith_readdressed_f)(void *ctx, const struct kith_advertised *now,
 				   const struct kith_addr *was);
 
-/* Copies *inputs, and borrows the rest. on_change may be NULL. Returns NULL without memory. */
+/* Call it before the node restores its snapshot.
+ * Copies *inputs, and borrows the rest. on_change may be NULL. Returns NULL without memory. */
 struct kith_netwatch *kith_netwatch_new(struct kith_node *node,
 					const struct kith_advertise_inputs *inputs,
 					struct kith_seeder *seeder, kith_readdressed_f on_change,
@@ -28,6 +29,9 @@ void kith_netwatch_read(struct kith_netwatch *w);
 /* Runs the timers of the watcher and of its seeder. Call it in every turn of the loop. */
 void kith_netwatch_tick(struct kith_netwatch *w);
 kith_us kith_netwatch_deadline(const struct kith_netwatch *w);
+/* Takes kith_node_outer_address(). If the node has begun or ceased to advertise that, calls on_change
+ * and returns true. */
+bool kith_netwatch_follow_outer(struct kith_netwatch *w, const struct kith_addr *outer);
 /* Makes the choice now. */
 void kith_netwatch_choose(struct kith_netwatch *w);
 enum kith_served {

@@ -59,7 +59,8 @@
 	X(STALLED, stalled, 38, "Mer", "this member accepts connections but does not answer") \
 	X(SENDER, sender, 41, "B", "the certificate of the origin of the user events that follow") \
 	X(NO_TCP, no_tcp, 42, "", "the sender of the ack cannot connect to the receiver") \
-	X(KEYS, keys, 43, "B*", "an announcement, and its cluster keys: key[32] ...")
+	X(KEYS, keys, 43, "B*", "an announcement, and its cluster keys: key[32] ...") \
+	X(FOUND, found, 44, "nBf", "the port and the IP address at which I have dialled you")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,
@@ -76,8 +77,12 @@ enum {
 	KITH_HELLO_MAY_DEFER = 1 << 4, /* the caller can repeat its first question */
 	KITH_HELLO_LARGE = 1 << 5,     /* the caller's own catalogue is large */
 	KITH_HELLO_DEFERS = 1 << 6,    /* the responder has skipped that question */
-	KITH_HELLO_KEYS = 1 << 7       /* the caller only wants the cluster keys */
+	KITH_HELLO_KEYS = 1 << 7,      /* the caller only wants the cluster keys */
+	KITH_HELLO_CALL_BACK = 1 << 8  /* the responder shall dial the caller after the sync */
 };
+enum { KITH_PROTOCOL_CALL_BACK = 5 }; /* the first with that flag, and with `found` */
+/* Flag of `found`: the sender answers KITH_HELLO_CALL_BACK. */
+enum { KITH_FOUND_CALL_BACK = 1 << 0 };
 /* Flag of `idle`. */
 enum { KITH_IDLE_CLOSING = 1 << 0 };
 /* Flag of `differ`: the sender has declared these failed; else they are alive there. */

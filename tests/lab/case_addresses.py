@@ -338,22 +338,46 @@ def listeners_of_patterns(lab):
     wait_for(lambda: advertised(host, host) == {host.seed(), "10.5.0.1:5484"}, BOUND_S, "kithd tries again")
 
 
-def behind_nat(lab):
-    seed, inner = lab.hosts
-    lab.admit(lab.hosts)
+def publish_ports(inner):
+    """Puts the host behind a NAT that forwards its ports, like a container."""
     unplug(inner)
     ip(inner, "addr add 172.17.0.2/32 dev kith0", "route add default dev kith0")
     inner.run("/usr/sbin/nft", "-f", "-", input=f"""table ip nat {{
         chain inbound {{ type nat hook prerouting priority -100; iif kith0 dnat to 172.17.0.2; }}
         chain outbound {{ type nat hook postrouting priority 100; oif kith0 snat to {inner.address()}; }}
     }}\n""")
+
+
+def container_finds_its_address(lab):
+    seed, inner = lab.hosts
+    lab.admit(lab.hosts)
+    publish_ports(inner)
     start(seed)
     start(inner)
+    inner.kith("register", "web:18080")
+    wait_for(lambda: advertised(seed, inner) == {inner.seed()}, BOUND_S, "it advertises the outer address")
+    wait_for(lambda: f"{inner.address()}:18080" in str(seed.kith("services", "web")), BOUND_S,
+             "its service has that address")
+    wait_for(lambda: not problems(seed) and not problems(inner), BOUND_S, "and nobody reports a problem")
+    lab.wait_kept()
+    seed.stop()
+    inner.kill()
+    start(inner)
+    check("it has the address after a crash, without a seed", advertised(inner, inner) == {inner.seed()})
+
+
+def behind_nat(lab):
+    seed, inner = lab.hosts
+    lab.admit(lab.hosts)
+    publish_ports(inner)
+    start(seed)
+    start(inner, "-o", "network.advertise=172.17.0.2")
     wait_for(lambda: inner.stats("node.rounds_stream") >= 3, BOUND_S, "only TCP is answered")
     found = problems(inner)
     check("the status blames no firewall", "udp_blocked" not in found, found)
-    check("it names the outer address and the setting", not found["address_differs"]["note"]
-          and f"network.advertise = {inner.address()} " in found["address_differs"]["hint"], found)
+    differs = found["address_differs"]
+    check("it names the outer address, and keeps the written one", not differs["note"]
+          and f"at {inner.address()}, but it advertises 172.17.0.2" in differs["message"], found)
     inner.stop()
     start(inner, "-o", f"network.advertise={inner.address()}")
     wait_for(lambda: all(h.kith("status")["state"] == "healthy" for h in lab.hosts)
@@ -390,4 +414,5 @@ run(scene([late_and_changing_network], hosts=3, cluster=False),
     scene([interfaces_and_subnets], hosts=5, cluster=False, conf=FAST),
     scene([listeners_of_patterns], hosts=1, cluster=False, families="4"),
     scene([another_source_address], hosts=2, cluster=False, families="4", conf=FAST),
+    scene([container_finds_its_address], hosts=2, cluster=False, families="4", conf=FAST),
     scene([behind_nat], hosts=2, cluster=False, families="4", conf=FAST))

@@ -314,7 +314,7 @@ def cure_in_a_full_mesh(lab):
     lab.net.split(first, second)
     until(lambda: first.kith("services", "web") and "path_broken" in problems(first))
     for hint in problems(first)["path_broken"]["hint"], first.kith("why", "h3")["hint"]:
-        check("the hint for a broken path names the setting", "network.mesh = partial" in hint, hint)
+        check("the hint for a broken path names the command", "seeds --mesh partial" in hint, hint)
     check("members have no reach", reaches(first) == [None] * 3 and "REACH" not in text(first, "members"))
 
 

@@ -38,6 +38,7 @@ struct kith_case;
 	X(IDLE, 1, 1, "a probe after it closed an idle connection") \
 	X(RELAY, 20, 40, "a packet that we carry for it") \
 	X(RETURN, 1, 1, "a probe after it was heard while failed") \
+	X(CALL_BACK, 1, 2, "a call-back that it asked for") \
 	X(VERDICTS, 2 * KITH_VERDICT_PAGES, 2 * KITH_VERDICT_PAGES, "an answer to its list of failed members") \
 	X(STALL, KITH_STALL_RATE, KITH_STALL_BURST, "a stall that it reported") \
 	X(OBITUARY, 1, 1, "suspicions of a failure that it missed") \

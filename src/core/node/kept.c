@@ -75,14 +75,26 @@ static int restore_mark(struct kith_node *n, const struct head *h, struct kith_r
 		n->probes->answered_on_port = monotonic(n, h->since);
 	while (!n->kept->has_mark && kith_rd_left(r) > 0) {
 		struct kith_lost_addr lost = {.addr.family = kith_rd_u8(r)};
+		uint32_t number;
+		uint8_t flags;
 
 		kith_rd_copy(r, lost.addr.ip, sizeof(lost.addr.ip));
 		lost.addr.port = kith_rd_u16(r);
-		lost.has_stopped = kith_rd_u8(r) != 0;
-		lost.since = monotonic(n, h->written) - kith_rd_u32(r) * KITH_SECOND;
+		flags = kith_rd_u8(r);
+		number = kith_rd_u32(r);
+		lost.has_stopped = flags != 0;
+		lost.since = monotonic(n, h->written) - number * KITH_SECOND;
 		if (r->bad)
 			return KITH_EMALFORMED;
-		kith_lost_add(n, &lost);
+		if ((flags & ROW_NAT) == 0)
+			kith_lost_add(n, &lost);
+		else
+			kith_nat_restore(n, &(struct kith_nat_result){
+						    .inner_digest = number,
+						    .outer = lost.addr,
+						    .is_alone = (flags & ROW_ALONE) != 0,
+						    .is_marked = (flags & ROW_MARKED) != 0,
+						    .is_settled = (flags & ROW_SETTLED) != 0});
 	}
 	n->kept->has_mark = true;
 	return 0;
@@ -127,6 +139,8 @@ static int enter(struct kith_node *n, const struct head *h, struct kith_bytes ce
 			kith_silence_end(n, p);
 	}
 	kith_mesh_restore_path(n, p, path_of(h));
+	p->has_answered_at_address = (h->flags & FLAG_REACHED) != 0;
+	n->nat->is_known = true;
 	p->is_kept = p->is_recalled = true;
 	return 0;
 }

@@ -15,9 +15,11 @@
  *	Only in a partial mesh: flag 4: the forgotten member had failed; flag 5: the host was a hub;
  *	flag 6: the host has reached the member directly; flag 7: it still does, at its first address,
  *	or with flag 4 at a later one
+ *	In a full mesh, flag 6 is set only for a member that reports NAT, and has answered all the same
  *	`since` of a mark: the last answer from a member on this node's port
  *	body of a member: certificate length u16, certificate, record; of a mark: the lost addresses,
- *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32; of a tomb:
+ *	each family u8 | ip[16] | port u16 | stopped u8 | age in seconds u32, and perhaps the outer
+ *	address in the same layout, with the ROW_ flags and the digest of the inner one; of a tomb:
  *	epoch, seq, until u32 | leaf u64 | counts until u32, 0 = it does not count; a restored one counts
  *	for as long as it had left when it was written; of such a word, its record: the mid is its target;
  *	of a service, its record; of a former service, its owner's present epoch u32 and its record

@@ -71,6 +71,9 @@ static int member_entry(struct kith_node *n, struct kith_peer *p, struct kith_by
 
 	p->is_kept = true;
 	flags |= path_flags[kith_mesh_kept_path(n, p)];
+	if ((p->record->body.profile & KITH_MEMBER_BEHIND_NAT) != 0 &&
+	    !kith_marked_is_behind_nat(n, p))
+		flags |= FLAG_REACHED;
 	if (p->status == KITH_STATUS_RESTARTING) {
 		p->ledger->is_kept_silent = kith_peer_is_silent(p);
 		flags |= p->ledger->is_kept_silent ? FLAG_SILENT : 0;
@@ -126,8 +129,19 @@ static int word_entry(struct kith_node *n, struct kith_authority_record *word,
 	return finish(n, &w, entry);
 }
 
+static void write_row(struct kith_wr *w, const struct kith_addr *addr, uint8_t flags,
+		      uint32_t number)
+{
+	kith_wr_u8(w, addr->family);
+	kith_wr_bytes(w, addr->ip, sizeof(addr->ip));
+	kith_wr_u16(w, addr->port);
+	kith_wr_u8(w, flags);
+	kith_wr_u32(w, number);
+}
+
 static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 {
+	const struct kith_nat_result *nat = &n->nat->result;
 	struct kith_wr w;
 
 	n->kept->marked_answer_at = n->probes->answered;
@@ -136,12 +150,15 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 	for (uint32_t i = 0; i < n->lost->count; i++) {
 		const struct kith_lost_addr *lost = &n->lost->table[i];
 
-		kith_wr_u8(&w, lost->addr.family);
-		kith_wr_bytes(&w, lost->addr.ip, sizeof(lost->addr.ip));
-		kith_wr_u16(&w, lost->addr.port);
-		kith_wr_u8(&w, lost->has_stopped);
-		kith_wr_u32(&w, (uint32_t)(kith_us_elapsed(lost->since, n->now) / KITH_SECOND));
+		write_row(&w, &lost->addr, lost->has_stopped,
+			  (uint32_t)(kith_us_elapsed(lost->since, n->now) / KITH_SECOND));
 	}
+	if (nat->inner_digest != 0)
+		write_row(&w, &nat->outer,
+			  (uint8_t)(ROW_NAT | (nat->is_alone ? ROW_ALONE : 0) |
+				    (nat->is_marked ? ROW_MARKED : 0) |
+				    (nat->is_settled ? ROW_SETTLED : 0)),
+			  nat->inner_digest);
 	n->lost->is_changed = false;
 	return finish(n, &w, entry);
 }

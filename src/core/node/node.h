@@ -22,6 +22,7 @@
 #include "core/detector/greet.h"
 #include "core/detector/hints.h"
 #include "core/detector/idle.h"
+#include "core/detector/marked.h"
 #include "core/detector/obituary.h"
 #include "core/detector/period.h"
 #include "core/detector/ping.h"
@@ -39,6 +40,7 @@
 #include "core/local/health.h"
 #include "core/local/hubs.h"
 #include "core/local/join.h"
+#include "core/local/nat.h"
 #include "core/local/offer.h"
 #include "core/local/own.h"
 #include "core/local/partner.h"
@@ -62,6 +64,7 @@
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
 #include "core/sync/border.h"
+#include "core/sync/call_back.h"
 #include "core/sync/feedback.h"
 #include "core/sync/handout.h"
 #include "core/sync/sync.h"
@@ -104,6 +107,8 @@ struct kith_node_block {
 	struct kith_local_services offers;
 	struct kith_signed_hubs signed_hubs;
 	struct kith_join_state join;
+	struct kith_nat nat;
+	struct kith_marked marked;
 	struct kith_partners partners;
 	struct kith_probes probes;
 	struct kith_round_queue round_queue;

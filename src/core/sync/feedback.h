@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/sync/feedback.h: reports from peers about the local node, for diagnosis only.
+ * core/sync/feedback.h: reports from peers about the local node.
  *
  * - The responder of a synchronisation sends `seen` if the caller does not advertise its source
  *   address. It goes by stream, because no datagram reaches a host that advertises a wrong address.
+ *   core/local/nat.h acts on that report. The others are for diagnosis only.
  * - An ack to a quarantined member is followed by `quarantined`.
  * - An ack to a member that accepts no connections is followed by `no_tcp`.
  * - A peer that does not know the cluster key closes the stream after the first message.

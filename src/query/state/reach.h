@@ -6,7 +6,7 @@
 #include <kith/mesh.h>
 
 /* Ends a hint in a full mesh. */
-#define KITH_MESH_CURE "set network.mesh = partial on all hosts; see kith-networks(7)"
+#define KITH_MESH_CURE "convert the cluster: kith authority seeds --mesh partial"
 
 /* Returns the field "reach" of a member, or NULL in a full mesh and for an absent member. */
 const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m);

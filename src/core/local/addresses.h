@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/local/addresses.h: writes the addresses of the local member record, and its mark for NAT.
+ *
+ * The host supplies the inner addresses, and core/local/nat.h the outer one.
+ */
+#ifndef KITH_CORE_ADDRESSES_H
+#define KITH_CORE_ADDRESSES_H
+
+#include "core/local/nat.h"
+
+/* Never returns 0. */
+uint32_t kith_addresses_digest(const struct kith_addr *a);
+/* Returns the first inner address of the family that other hosts could dial, or NULL. */
+const struct kith_addr *kith_addresses_first_inner(const struct kith_nat *t, uint8_t family);
+/* Returns whether t->result is about a present inner address. A host may lack that address for a
+ * while, as before its first DHCP lease. */
+bool kith_addresses_have_result(const struct kith_nat *t);
+/* Signs a new record if its addresses or its mark change. */
+void kith_addresses_publish(struct kith_node *n);
+
+#endif
