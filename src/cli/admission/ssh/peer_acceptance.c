@@ -4,10 +4,12 @@
 #include "base/text.h"
 #include "cli/rpc/ask.h"
 
+#include <poll.h>
 #include <string.h>
 
 /* Peers of two states make up the eight pings that kithd allows at once. */
 enum { PEERS_MAX = 4, RECENT_SYNC_MS = 60000 };
+enum { ADDRESS_WAIT_MS = 4000, ADDRESS_POLL_MS = 200 };
 
 struct poll {
 	struct kith_cli *c;
@@ -145,17 +147,36 @@ static void read_seeds(struct poll *p, struct kith_reply *r)
 	}
 }
 
-static void read_hub_fault(struct kith_reply *r, struct kith_standing *s)
+/* Returns whether there is one. */
+static bool read_address_fault(struct kith_reply *r, struct kith_standing *s)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "problems"));
 	struct kith_value problem;
 
-	s->hub_fault[0] = '\0';
+	s->address_fault[0] = '\0';
 	while (kith_value_next(&walk, &problem))
-		if (is(r, problem, "code", "seed_unadvertised"))
-			snprintf(s->hub_fault, sizeof(s->hub_fault), "%s: %s",
+		if (is(r, problem, "code", "seed_unadvertised") ||
+		    is(r, problem, "code", "behind_nat"))
+			snprintf(s->address_fault, sizeof(s->address_fault), "%s: %s",
 				 kith_reply_text(r, problem, "message", ""),
 				 kith_reply_text(r, problem, "hint", ""));
+	return s->address_fault[0] != '\0';
+}
+
+/* A cloud host finds its public address a moment after it has joined. */
+static void await_address(struct kith_cli *c, int64_t deadline_ms, struct kith_standing *s)
+{
+	const int64_t end_ms = kith_now_ms() + ADDRESS_WAIT_MS;
+	bool has_fault = true;
+
+	while (has_fault && kith_now_ms() < end_ms && kith_now_ms() < deadline_ms) {
+		struct kith_reply r;
+
+		(void)poll(NULL, 0, ADDRESS_POLL_MS);
+		has_fault = kith_ask_plain(c, "kith.status", NULL, NULL, &r) == KITH_EXIT_YES &&
+			    read_address_fault(&r, s);
+		kith_reply_fini(&r);
+	}
 }
 
 enum kith_exit kith_standing_read(struct kith_cli *c, enum kith_key_doubt doubt,
@@ -177,7 +198,8 @@ enum kith_exit kith_standing_read(struct kith_cli *c, enum kith_key_doubt doubt,
 		     kith_reply_uint(r.root, "members.failed", 0) > 0;
 	ask_cluster(&p, doubt);
 	read_seeds(&p, &r);
-	read_hub_fault(&r, s);
+	if (read_address_fault(&r, s) && p.accepting > 0)
+		await_address(c, deadline_ms, s);
 	if (!s->is_ready)
 		note(&p, "this host", kith_reply_text(&r, r.root, "sync.ready_message", ""));
 	kith_reply_fini(&r);

@@ -11,11 +11,11 @@
 
 struct kith_standing {
 	bool is_ready;
-	bool is_accepted;    /* by at least half of the peers that answered */
-	bool is_rejected;    /* it is not accepted, and a peer or a seed hangs up on it */
-	bool is_alone;	     /* it has founded the cluster, and knows no other member */
-	char evidence[400];  /* a line for each seed or peer that has not accepted it */
-	char hub_fault[300]; /* why a seed cannot be a hub, and the cure; or "" */
+	bool is_accepted;	 /* by at least half of the peers that answered */
+	bool is_rejected;	 /* it is not accepted, and a peer or a seed hangs up on it */
+	bool is_alone;		 /* it has founded the cluster, and knows no other member */
+	char evidence[400];	 /* a line for each seed or peer that has not accepted it */
+	char address_fault[500]; /* why others cannot use its address, and the cure; or "" */
 };
 
 /* Hosts that have missed the same change of the key accept each other. */
