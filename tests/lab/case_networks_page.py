@@ -50,18 +50,43 @@ def hub_keeps_its_pings_in(lab):
 
 
 def hub_without_its_address(lab):
-    """The reader has skipped the first step."""
+    """The reader has written the private addresses."""
     cloud = lab.net.cloud("10.0.0.", "192.0.2.")
     places = {"cloud-1": (cloud, 1), "cloud-2": (lab.net.cloud("10.1.0.", "198.51.100."), 2)}
     with reading(lab, "DESCRIPTION", places) as reader:
         reader.prepare("cloud-1", "kith init prod --no-member --mesh partial "
                                   "--seed 192.0.2.1 --seed 198.51.100.2")
         for name, cure in ("cloud-1", "to its public address"), ("cloud-2", "= 198.51.100.2:5484"):
+            reader.prepare(name, "printf '[network]\\nadvertise = kith0\\n' >/etc/kith/conf.d/card.conf")
             admit = f"kith admit {name} --ssh root@{name} -t 3s"
             for host, command in ("cloud-1", admit), (name, "kith status"):
                 printed = reader.shells[host].run(command)[1].read_text()
                 check(f"{command} names the cure for {name}", "set network.advertise " + cure in printed,
                       printed)
+
+
+def two_clouds_in_a_full_mesh(lab):
+    """A laptop joins them too. Its home has the addresses of the first cloud."""
+    places = {"cloud-1": (lab.net.cloud("10.0.0.", "192.0.2."), 1),
+              "cloud-2": (lab.net.cloud("10.1.0.", "198.51.100."), 2), "ann": (lab.net.home("10.0.0."), 20)}
+    with reading(lab, "DESCRIPTION", places) as reader:
+        reader.prepare("cloud-1", "kith init prod --no-member --seed 192.0.2.1 --seed 198.51.100.2")
+        for name in "cloud-1", "cloud-2":
+            reader.prepare("cloud-1", f"kith admit {name} --ssh root@{name}")
+            reader.prepare(name, "kith register web:80")
+        for name, address in ("cloud-1", "192.0.2.1"), ("cloud-2", "198.51.100.2"):
+            for asker in "cloud-1", "cloud-2":
+                reader.type(asker, f"kith dns {name}.node", f"...\n... A {address}")
+        reader.type("cloud-2", "kith status --all", "healthy: 2 of 2 members are healthy\n...")
+        cure = "kith authority seeds --mesh partial"
+        printed = reader.shells["cloud-1"].run("kith admit ann --ssh root@ann")[1].read_text()
+        check("the admission of the laptop names the cure", cure in printed, printed)
+        reader.prepare("ann", "kith register preview:3000")
+        for name in "ann", "cloud-1":
+            reader.type(name, f"kith status | tr -s ' \\n' '  ' | grep -c '{cure}'", "1")
+        reader.type("cloud-1", "kith services preview --all", "...\nunreachable preview ann ...")
+        for name in "preview.service", "ann.node":
+            reader.type("cloud-1", f"kith dns {name} | sed -n '/10.0.0.20/p'; echo end", "end")
 
 
 def another_port_for_a_hub(lab):
@@ -152,7 +177,8 @@ def an_existing_cluster(lab):
 
 
 STORIES = [laptops_and_cloud_hosts, hub_keeps_its_pings_in, hub_without_its_address, hub_and_spoke,
-           another_port_for_a_hub, office_forwards_a_port, a_fleet_of_branches, a_dmz, an_existing_cluster]
+           two_clouds_in_a_full_mesh, another_port_for_a_hub, office_forwards_a_port, a_fleet_of_branches,
+           a_dmz, an_existing_cluster]
 for heading in set(re.findall(r"^\.Sh (.*)", PAGE.read_text(), re.M)) - {*ELSEWHERE, CONTINUED}:
     has_story = heading.lower().replace(" ", "_") in (story.__name__ for story in STORIES)
     assert has_story or not examples.transcript(PAGE, heading), f"{heading} has commands: add its story"
