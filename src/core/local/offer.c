@@ -444,7 +444,8 @@ static bool is_bad_news(const struct kith_node *n, const uint8_t key[KITH_SERVIC
 static bool is_promotion(const struct kith_node *n, const uint8_t key[KITH_SERVICE_KEY],
 			 const struct kith_service_body *body)
 {
-	return has_begun_signing(n) && kith_offer_gains_role(kith_catalogue_find(n, n->own->peer, key), body);
+	return has_begun_signing(n) &&
+	       kith_offer_gains_role(kith_catalogue_find(n, n->own->peer, key), body);
 }
 
 /* Members list the old version of a service until they have all its records, so all are as urgent. */

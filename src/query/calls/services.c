@@ -376,7 +376,8 @@ bool kith_services_may_change(struct kith_request *r, const struct kith_definiti
 static const struct kith_definition *find(struct kith_request *r, const char *hint)
 {
 	char id[KITH_SERVICE_ID_MAX + 1];
-	const struct kith_definition *known = kith_offers_find(r->s->host.offers, kith_services_read_id(r, id));
+	const struct kith_definition *known =
+		kith_offers_find(r->s->host.offers, kith_services_read_id(r, id));
 
 	if (known == NULL && r->call->run == kith_services_deregister &&
 	    kith_change_repeat_removal(r, KITH_RPC_KEEP_SERVICES))
@@ -513,7 +514,8 @@ static int drain_plainly(struct kith_request *r, const struct done *done, const 
 					       : kith_timed_drain_cancel(offers, r->t.now, id);
 }
 
-/* Returns false after a refusal. A program may always end its own stop, and its own drain under a timed one. */
+/* Returns false after a refusal. A program may always end its own stop, and its own drain under a
+ * timed one. */
 static bool may_undrain(struct kith_request *r, const char *id, const struct kith_definition *own)
 {
 	const struct kith_offers *offers = r->s->host.offers;
@@ -521,7 +523,8 @@ static bool may_undrain(struct kith_request *r, const char *id, const struct kit
 	if (kith_offers_is_drained(offers) && (own == NULL || !own->is_stopping))
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "this host is drained, with all its services",
 				  "undrain the whole host: kith undrain");
-	else if (own == NULL && r->access != KITH_ACCESS_FULL && kith_timed_drain_reason(offers, id) != NULL)
+	else if (own == NULL && r->access != KITH_ACCESS_FULL &&
+		 kith_timed_drain_reason(offers, id) != NULL)
 		refuse_about(r, KITH_CALL_NOT_ALLOWED, id, " is drained by the operator for a given time",
 			     "wait for its end, or use sudo");
 	else

@@ -419,7 +419,8 @@ static void take_tag_result(struct kith_checks *c, struct entry *e, kith_us now,
 	retry_until_passed(e, now);
 }
 
-static void take_result(struct kith_checks *c, struct entry *e, kith_us now, enum kith_service_health health)
+static void take_result(struct kith_checks *c, struct entry *e, kith_us now,
+			enum kith_service_health health)
 {
 	c->counted[e->shown.check.kind][health]++;
 	if (e->is_last && health == KITH_SERVICE_CRITICAL)

@@ -76,7 +76,7 @@ static void pass(unsigned seconds)
 	w.now += seconds * KITH_SECOND;
 }
 
-static bool gets(struct kith_addr peer, struct kith_addr expected)
+static bool is_sent_from(struct kith_addr peer, struct kith_addr expected)
 {
 	const struct kith_addr source = kith_sources_choose(w.sources, w.now, &peer);
 
@@ -87,27 +87,27 @@ static void the_kernel_chooses_until_the_mesh_is_partial(void **state)
 {
 	w.mesh = KITH_MESH_FULL;
 	call(laptop, floating);
-	assert_true(gets(laptop, kernel));
+	assert_true(is_sent_from(laptop, kernel));
 	w.mesh = KITH_MESH_PARTIAL;
 	call(laptop, floating);
-	assert_true(gets(laptop, floating));
+	assert_true(is_sent_from(laptop, floating));
 }
 
 static void a_floating_address_serves_as_long_as_the_source_of_its_caller(void **state)
 {
 	call(laptop, floating);
 	pass(60);
-	assert_true(gets(laptop, floating));
+	assert_true(is_sent_from(laptop, floating));
 	pass(10);
-	assert_true(gets(laptop, kernel));
+	assert_true(is_sent_from(laptop, kernel));
 }
 
 static void a_seed_gets_only_its_replies_from_there(void **state)
 {
 	call(seed, floating);
-	assert_true(gets(seed, floating));
+	assert_true(is_sent_from(seed, floating));
 	pass(0);
-	assert_true(gets(seed, kernel));
+	assert_true(is_sent_from(seed, kernel));
 }
 
 /* The peer goes on sending to the former address, which the new route does not carry. */
@@ -117,9 +117,9 @@ static void a_host_follows_its_new_route(void **state)
 	w.route = floating;
 	pass(1);
 	call(laptop, primary);
-	assert_true(gets(laptop, primary));
+	assert_true(is_sent_from(laptop, primary));
 	pass(0);
-	assert_true(gets(laptop, kernel));
+	assert_true(is_sent_from(laptop, kernel));
 	assert_int_equal(w.lookups, 1);
 }
 
@@ -130,7 +130,7 @@ static void a_hub_stays_at_the_called_address_whatever_its_route(void **state)
 	call(laptop, primary);
 	w.route = floating;
 	pass(1);
-	assert_true(gets(laptop, primary));
+	assert_true(is_sent_from(laptop, primary));
 }
 
 /* Otherwise a greeting to both addresses would draw a neighbour's traffic to the public one. */
@@ -139,21 +139,21 @@ static void the_usual_address_wins_while_it_is_called(void **state)
 	call(laptop, primary);
 	pass(14);
 	call(laptop, floating);
-	assert_true(gets(laptop, primary));
+	assert_true(is_sent_from(laptop, primary));
 	pass(1);
 	call(laptop, floating);
-	assert_true(gets(laptop, floating));
+	assert_true(is_sent_from(laptop, floating));
 	call(laptop, primary);
-	assert_true(gets(laptop, primary));
+	assert_true(is_sent_from(laptop, primary));
 }
 
 static void a_forgotten_address_returns_with_the_next_call(void **state)
 {
 	call(laptop, floating);
 	kith_sources_forget(w.sources, &laptop);
-	assert_true(gets(laptop, kernel));
+	assert_true(is_sent_from(laptop, kernel));
 	call(laptop, floating);
-	assert_true(gets(laptop, floating));
+	assert_true(is_sent_from(laptop, floating));
 }
 
 static struct kith_addr nth_laptop(unsigned i)
@@ -169,16 +169,16 @@ static void a_hub_remembers_ten_thousand_callers(void **state)
 	for (unsigned i = 0; i < 10000; i++)
 		call(nth_laptop(i), i % 2 == 0 ? floating : primary);
 	for (unsigned i = 0; i < 10000; i++)
-		assert_true(gets(nth_laptop(i), i % 2 == 0 ? floating : primary));
+		assert_true(is_sent_from(nth_laptop(i), i % 2 == 0 ? floating : primary));
 }
 
 static void a_full_table_drops_the_oldest_callers(void **state)
 {
 	for (unsigned i = 0; i < 100000; i++, w.now++) {
 		call(nth_laptop(i), floating);
-		assert_true(gets(nth_laptop(i), floating));
+		assert_true(is_sent_from(nth_laptop(i), floating));
 	}
-	assert_true(gets(nth_laptop(0), kernel));
+	assert_true(is_sent_from(nth_laptop(0), kernel));
 }
 
 int main(void)
