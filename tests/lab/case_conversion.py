@@ -4,7 +4,7 @@
 
 import nat
 from harness import check_none
-from lab import BOUND_S, KITHD, check, run, until
+from lab import BOUND_S, KITHD, check, run, until, wait_for
 from nat import HOME, nat_scene, no_failure
 
 CURE = "kith authority seeds --mesh partial"
@@ -30,8 +30,10 @@ def servers_and_a_laptop(lab):
 def conversion(lab):
     laptop, servers = lab.hosts[2], lab.running()
     laptop.start()
-    until(lambda: all(laptop.name in view for view in lab.views().values()))
     lab.members = lab.hosts
+    for host in laptop, servers[-1]:
+        wait_for(lambda: CURE in host.command("status").stdout, BOUND_S,
+                 f"the status of {host.name} names the command")
     servers[-1].succeeds("the command succeeds on a server that is no seed",
                          *CURE.split()[1:], "-a", lab.authority)
     lab.wait_all(BOUND_S, "all see the laptop, and it sees all")
