@@ -169,10 +169,12 @@ def an_existing_cluster(lab):
     places = {"hq-1": (centre, 1), "hq-2": (centre, 2)}
     with reading(lab, "AN EXISTING CLUSTER", places) as reader:
         reader.form(list(places), mesh="full")
-        for _, command, shown in reader.read(before="kith authority"):
-            reader.type("hq-2", command, shown)
-        reader.read()
+        reader.read(before="kith authority seeds --mesh full")
         reader.type("hq-1", "kith config show | grep 'mesh.*partial'", "")
+        reader.type("hq-2", "kith status --all", "")
+        for _, command, shown in reader.read()[1:]:
+            reader.type("hq-2", command, shown)
+        reader.type("hq-2", "kith members | grep -c REACH || true", "0")
         reader.type("hq-2", "kith status --all", "")
 
 

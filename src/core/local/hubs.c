@@ -144,6 +144,14 @@ static bool is_known_to_run(const struct kith_peer *p)
 	return kith_peer_is_up(p) && (p->heard_session || p->is_reached);
 }
 
+/* A cluster that 1.7.0 has left with both meshes must not change by an upgrade alone. */
+static bool orders_conversion(struct kith_bytes bytes)
+{
+	struct kith_hub_list l;
+
+	return kith_hub_list_read(&l, bytes) && kith_hub_list_is_converted(&l);
+}
+
 /* One signature is checked in a period. The walk starts at random, so a false list hides no other. */
 static void convert_if_offered(struct kith_node *n)
 {
@@ -159,15 +167,17 @@ static void convert_if_offered(struct kith_node *n)
 		const struct kith_bytes list = p->record->body.hubs;
 		int error;
 
-		n->signed_hubs->is_offered |= list.len > 0;
-		if (list.len == 0 || !is_known_to_run(p))
+		if (!orders_conversion(list))
+			continue;
+		n->signed_hubs->is_offered = true;
+		if (!is_known_to_run(p))
 			continue;
 		error = adopt(n, list, false);
 		if (error == 0) {
 			sign_after(n, CONFIRMATION_PERIODS);
 			search_records(n); /* another member may have a newer list */
 		}
-		if (error != KITH_EMALFORMED && error != KITH_ECERT)
+		if (error != KITH_ECERT)
 			return;
 	}
 }

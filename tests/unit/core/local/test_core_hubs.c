@@ -305,7 +305,7 @@ static void only_the_authority_converts_a_full_mesh(void **state)
 	office_init(&delegate, 1);
 	person_init(&f, &x, 1);
 	assert_int_equal(vouch(&f, &root, &delegate, "*"), 0);
-	l = list_of(&f, &delegate, 5, "192.0.2.9");
+	l = list_of(&f, &delegate, KITH_HUB_LIST_CONVERTED, "192.0.2.9");
 	carry(&f, &x, &l);
 	person_pair(&f, &x);
 	assert_int_equal(mesh_after_periods(&f, &x), KITH_MESH_FULL);
@@ -313,13 +313,31 @@ static void only_the_authority_converts_a_full_mesh(void **state)
 	l.bytes[KITH_HUB_LIST_NUMBER_AT] ^= 0x40;
 	carry(&f, &x, &l);
 	assert_int_equal(mesh_after_periods(&f, &x), KITH_MESH_FULL);
-	l.bytes[KITH_HUB_LIST_NUMBER_AT] ^= 0x40;
+	l = list_of(&f, &root, KITH_HUB_LIST_CONVERTED, "192.0.2.9");
 	carry(&f, &x, &l);
 	assert_int_equal(mesh_after_periods(&f, &x), KITH_MESH_PARTIAL);
-	assert_int_equal(held(&f), 5);
-	assert_false(kith_mesh_has_groups(f.n));
-	assert_int_equal(announce(&f, &root, KITH_HUB_LIST_CONVERTED), 0);
+	assert_int_equal(held(&f), KITH_HUB_LIST_CONVERTED);
 	assert_true(kith_mesh_has_groups(f.n));
+	fix_end(&f);
+}
+
+static void an_ordinary_list_converts_only_through_the_host(void **state)
+{
+	struct kith_hub_list l;
+	struct office root;
+	struct person x;
+	struct fix f;
+
+	(void)state;
+	start_full(&f, &root);
+	person_init(&f, &x, 1);
+	l = list_of(&f, &root, 5, "192.0.2.9");
+	carry(&f, &x, &l);
+	person_pair(&f, &x);
+	assert_int_equal(mesh_after_periods(&f, &x), KITH_MESH_FULL);
+	assert_int_equal(announce(&f, &root, 5), 0);
+	assert_int_equal(kith_node_mesh(f.n), KITH_MESH_PARTIAL);
+	assert_false(kith_mesh_has_groups(f.n));
 	fix_end(&f);
 }
 
@@ -333,7 +351,7 @@ static void the_record_of_a_silent_member_converts_nobody(void **state)
 	(void)state;
 	start_full(&f, &root);
 	person_init(&f, &x, 1);
-	l = list_of(&f, &root, 5, "192.0.2.1");
+	l = list_of(&f, &root, KITH_HUB_LIST_CONVERTED, "192.0.2.1");
 	carry(&f, &x, &l);
 	fix_run(&f, 3 * f.n->timing.period);
 	assert_int_equal(kith_node_mesh(f.n), KITH_MESH_FULL);
@@ -354,6 +372,7 @@ int main(void)
 		cmocka_unit_test(a_list_never_enlarges_the_largest_record),
 		cmocka_unit_test(a_full_mesh_ignores_lists),
 		cmocka_unit_test(only_the_authority_converts_a_full_mesh),
+		cmocka_unit_test(an_ordinary_list_converts_only_through_the_host),
 		cmocka_unit_test(the_record_of_a_silent_member_converts_nobody),
 	};
 
