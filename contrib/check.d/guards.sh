@@ -21,19 +21,6 @@ targets_of() { # GUARD
 	tests_of "$1" | sed 's/\.c:.*//; s/.*definitions\.py:.*/kith kithd kith-check/; s/.*:.*/kith kithd/'
 }
 
-# cmocka 1.1.5 selects a test only by a call, so a preloaded library makes that call.
-build_selector() {
-	# shellcheck disable=SC2046 # a list
-	cc -shared -fPIC -o "${build:?}/select.so" -x c - $(pkg-config --libs cmocka) <<-'END'
-		#include <stdlib.h>
-		void cmocka_set_test_filter(const char *pattern);
-		__attribute__((constructor)) static void choose(void)
-		{
-			cmocka_set_test_filter(getenv("ONLY_TEST"));
-		}
-	END
-}
-
 run_test() { # PATH TEST
 	case $1 in
 	*.c) set -- ONLY_TEST="$2" LD_PRELOAD="$build/select.so" "$build/${1%.c}" ;;

@@ -39,7 +39,8 @@ story_fails() {
 	story=$(cd "$top_srcdir" && grep -lw "$test" tests/story/*.c) || return 1
 	build_copy "$1" "${story%.c}" || return 1
 	caught="story $test"
-	CMOCKA_MESSAGE_OUTPUT=TAP prlimit --cpu=120 "$build/${story%.c}" 2>&1 | grep -q "^not ok [0-9]* - $test\$"
+	prlimit --cpu=120 env CMOCKA_MESSAGE_OUTPUT=TAP ONLY_TEST="$test" LD_PRELOAD="$build/select.so" \
+		"$build/${story%.c}" 2>&1 | grep -q "^not ok [0-9]* - $test\$"
 }
 
 # catch NAME: the first that does not hold, beginning with the one in MUTANTS.md. Its name in $caught.
@@ -71,7 +72,7 @@ if [ "${1-}" = find ]; then
 else
 	plant() { with_fault "$@" claim_caught; }
 	copy_tree mutants '-O1 -g'
-	build_copy "the copy" kith-sim || exit 99
+	build_selector && build_copy "the copy" kith-sim || exit 99
 	# scenarios.sh shows the same of the scenarios, with these seeds and more.
 	check "without a fault the swarm catches nothing" swarm_holds
 	[ "${tap_failed:?}" -eq 0 ] || diag "$(sed -n '1p; $p' "$build/out")"
@@ -122,4 +123,5 @@ plant "any authority may replace a certificate" src/core/trust/replace.c \
 plant "verdict digests are not compared" src/core/detector/verdicts.c \
 	's/if (digest == local || /if (digest == local || local == 0 || /'
 . "$top_srcdir/contrib/check.d/mutants.mesh"
+. "$top_srcdir/contrib/check.d/mutants.nat"
 done_testing

@@ -30,6 +30,19 @@ build_copy() {
 	return 1
 }
 
+# cmocka 1.1.5 selects a test only by a call, so a preloaded library makes that call.
+build_selector() {
+	# shellcheck disable=SC2046 # a list
+	cc -shared -fPIC -o "${build:?}/select.so" -x c - $(pkg-config --libs cmocka) <<-'END'
+		#include <stdlib.h>
+		void cmocka_set_test_filter(const char *pattern);
+		__attribute__((constructor)) static void choose(void)
+		{
+			cmocka_set_test_filter(getenv("ONLY_TEST"));
+		}
+	END
+}
+
 is_changed_by() { # FILE SED-EXPRESSION
 	changed=$(sed "$2" "$1") && [ "$changed" != "$(cat "$1")" ]
 }

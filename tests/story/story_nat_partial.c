@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: ISC */
+/* The rules of core/local/nat.c in a partial mesh, and across a restart. */
+#include "story/nat.h"
+
+#include "sim/world/hubs.h"
+
+/* --- a partial mesh -------------------------------------------------------------------------- */
+
+static void servers_add_their_outer_address(void)
+{
+	struct cluster *c = with_two_clouds(true);
+
+	for (uint32_t i = 0; i < c->count; i++)
+		wait_addresses(c, i, BOTH);
+	wait_all_answers(c);
+	cluster_free(&c);
+}
+
+static void the_first_hub_finds_its_address_without_hairpin_nat(void)
+{
+	struct cluster *c = with_seeds(true, 1, 2);
+
+	put_in_cloud(c, 0, EAST);
+	c->net.hosts[0].has_hairpin = false;
+	put_at_home(c, 1);
+	start_rest(c);
+	cluster_run(c, 30 * S);
+	wait_addresses(c, 0, BOTH);
+	cluster_free(&c);
+}
+
+static void a_laptop_adds_no_address(void)
+{
+	struct cluster *c = with_seeds(true, 1, 2);
+
+	put_at_home(c, 1);
+	start_rest(c);
+	keep_addresses(c, 1, 1, INNER);
+	assert_true(kith_node_is_behind_nat(cluster_node(c, 0), &c->nodes[1].mid));
+	assert_true(cluster_node(c, 1)->nat->rest_us >= 30 * S); /* its tests become rare */
+	cluster_free(&c);
+}
+
+static void a_floating_address_follows_its_new_holder(void)
+{
+	struct cluster *c = with_seeds(true, 1, 3);
+
+	put_in_cloud(c, 0, EAST);
+	put_in_cloud(c, 1, EAST);
+	start_rest(c);
+	wait_addresses(c, 0, BOTH);
+	wait_addresses(c, 1, BOTH);
+	topology_translate(&c->net, 0, outer_of(1), EAST);
+	topology_translate(&c->net, 1, outer_of(0), EAST);
+	cluster_run(c, 600 * S);
+	wait_addresses(c, 1, BOTH);
+	assert_int_not_equal(advertised(c, 0), OTHER);
+	cluster_free(&c);
+}
+
+static void a_host_gives_up_an_address_that_leads_to_another(void)
+{
+	struct cluster *c = with_seeds(true, 1, 3);
+
+	put_in_cloud(c, 1, 0);
+	start(c, 0);
+	start(c, 1);
+	wait_addresses(c, 1, BOTH);
+	c->net.hosts[1].outer = (struct kith_addr){0};
+	topology_translate(&c->net, 2, outer_of(1), 0);
+	start(c, 2);
+	wait_addresses(c, 2, BOTH);
+	wait_addresses(c, 1, INNER);
+	cluster_free(&c);
+}
+
+/* Its snapshot has no result, as that of 1.7.0. The seed cannot reach it, but its neighbour can. */
+static void an_upgraded_host_keeps_its_address_until_a_conversion(void)
+{
+	struct cluster *c = with_seeds(false, 1, 3);
+
+	put_in_cloud(c, 1, EAST);
+	put_in_cloud(c, 2, EAST);
+	c->nodes[1].has_written_address = c->nodes[2].has_written_address = true;
+	start_rest(c);
+	cluster_run(c, 30 * S);
+	c->nodes[2].has_written_address = false;
+	restart_from_snapshot(c, 2);
+	keep_addresses(c, 2, 2, INNER);
+	cluster_sign_conversion(c, 1);
+	assert_int_equal(cluster_publish_hubs(c, 2), 0);
+	cluster_run(c, 2 * S);
+	assert_int_equal(advertised(c, 2), BOTH);
+	cluster_free(&c);
+}
+
+static void a_lone_hub_finds_its_address_by_its_own_dial(void)
+{
+	struct cluster *c = with_seeds(true, 1, 1);
+
+	put_in_cloud(c, 0, EAST);
+	start_rest(c);
+	wait_addresses(c, 0, BOTH);
+	cluster_free(&c);
+}
+
+/* --- the snapshot ---------------------------------------------------------------------------- */
+
+static void the_first_record_after_a_restart_has_the_outer_address(void)
+{
+	for (int is_partial = 0; is_partial < 2; is_partial++) {
+		struct cluster *c = with_two_clouds(is_partial);
+		struct kith_addr outer;
+
+		wait_addresses(c, 3, is_partial ? BOTH : OUTER);
+		restart_from_snapshot(c, 3);
+		assert_true(kith_node_outer_address(cluster_node(c, 3), &outer));
+		assert_true(kith_addr_eq(&outer, &c->net.hosts[3].outer));
+		keep_addresses(c, 3, 3, is_partial ? BOTH : OUTER);
+		cluster_free(&c);
+	}
+}
+
+static void a_host_that_returns_with_another_outer_address_takes_that(void)
+{
+	for (int is_partial = 0; is_partial < 2; is_partial++) {
+		struct cluster *c = with_two_clouds(is_partial);
+
+		for (uint32_t i = 0; i < c->count; i++)
+			wait_addresses(c, i, is_partial ? BOTH : OUTER);
+		topology_translate(&c->net, 3, outer_of(50), WEST);
+		restart_from_snapshot(c, 3);
+		wait_addresses(c, 3, is_partial ? BOTH : OUTER);
+		cluster_free(&c);
+	}
+}
+
+static void a_host_that_returns_without_its_outer_address_gives_it_up(void)
+{
+	for (int is_partial = 0; is_partial < 2; is_partial++) {
+		struct cluster *c = with_seeds(is_partial, 1, 2);
+
+		put_in_cloud(c, 1, EAST);
+		start_rest(c);
+		wait_addresses(c, 1, is_partial ? BOTH : OUTER);
+		mesh_place(c, 1, HOME);
+		topology_translate(&c->net, 1, outer_of(50), HOME);
+		restart_from_snapshot(c, 1);
+		cluster_run(c, 120 * S);
+		assert_int_equal(advertised(c, 1), INNER);
+		assert_true(is_marked(c, 1));
+		cluster_free(&c);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		SCENE(servers_add_their_outer_address),
+		SCENE(the_first_hub_finds_its_address_without_hairpin_nat),
+		SCENE(a_laptop_adds_no_address),
+		SCENE(a_floating_address_follows_its_new_holder),
+		SCENE(a_host_gives_up_an_address_that_leads_to_another),
+		CALM_SCENE(an_upgraded_host_keeps_its_address_until_a_conversion),
+		SCENE(a_lone_hub_finds_its_address_by_its_own_dial),
+		SCENE(the_first_record_after_a_restart_has_the_outer_address),
+		SCENE(a_host_that_returns_with_another_outer_address_takes_that),
+		SCENE(a_host_that_returns_without_its_outer_address_gives_it_up),
+	};
+
+	return story_run(tests);
+}
