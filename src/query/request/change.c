@@ -47,11 +47,15 @@ bool kith_change_only_lists(const struct kith_request *r)
 	return r->call != NULL && r->call->lists_if_bare && kith_value_count(r->args) == 0;
 }
 
-/* A heartbeat without a key is free, and a request that has waited for its key has paid before. */
+/* A request that has waited for its key has paid before. Without a key, a heartbeat is free, and so
+ * is the report of a crash, which changes no more than the end of the connection would. */
 static bool is_free(const struct kith_request *r)
 {
-	return r->access == KITH_ACCESS_FULL || kith_retry_is_waiting(&r->retry) ||
-	       (r->call->is_frequent && r->retry.stage == KITH_RETRY_NO_KEY);
+	if (r->access == KITH_ACCESS_FULL || kith_retry_is_waiting(&r->retry))
+		return true;
+	return r->retry.stage == KITH_RETRY_NO_KEY &&
+	       (r->call->is_frequent || (strcmp(r->call->name, "kith.deregister") == 0 &&
+					 kith_arg_u64(r, "exit_status", 0) != 0));
 }
 
 static uint64_t edits(const struct kith_request *r)

@@ -318,6 +318,16 @@ static void changes_have_a_rate(void **state)
 	DONE(ann, "kith.check", "{'id':'web','health':'passing'}");
 }
 
+static void the_report_of_a_crash_costs_nothing(void **state)
+{
+	(void)state;
+	for (int i = 0; i < KITH_APP_USER_CHANGES_BURST; i++) {
+		DONE(ann, "kith.register", "{'name':'web','session':true}");
+		DONE(ann, "kith.deregister", "{'id':'web','exit_status':1}");
+	}
+	assert_int_equal(exhaust(ann), 0);
+}
+
 static unsigned recorded;
 
 static void count_entry(void *ctx, const struct kith_history_entry *e)
@@ -374,6 +384,7 @@ int main(void)
 		TEST(connections_leave_room_for_wider_access),
 		TEST(services_leave_room_for_the_operator),
 		TEST(changes_have_a_rate),
+		TEST(the_report_of_a_crash_costs_nothing),
 		TEST(refused_calls_cost_nothing),
 		TEST(one_users_debt_locks_out_no_other),
 	};
