@@ -11,19 +11,15 @@ static bool is_clean(int status)
 
 void kith_crash_report(struct kith_caller *k, const char *id, int status)
 {
-	const struct kith_failure before = k->cli->failure;
-	struct kith_reply r;
 	struct kith_ask q;
 
 	if (is_clean(status))
 		return;
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "id", id);
 	kith_write_key_u64(&q.w, "exit_status", (uint64_t)status);
 	kith_write_end(&q.w);
-	if (kith_caller_call(k, "kith.deregister", &q.buf, &r) != KITH_EXIT_YES)
-		k->cli->failure = before;
+	(void)!kith_exchange_send(&k->x, "kith.deregister", &q.buf,
+				  kith_now_ms() + k->cli->timeout_ms);
 	kith_buf_fini(&q.buf);
-	kith_reply_fini(&r);
 }

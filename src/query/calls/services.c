@@ -431,6 +431,8 @@ void kith_services_deregister(struct kith_request *r)
 		kith_crashes_add(r->s, known);
 	if (known != kith_offers_find(offers, done->id))
 		kith_offers_dequeue(offers, known, r->c);
+	else if (has_crashed)
+		kith_offers_end_session_of(offers, r->t.now, known);
 	else if (!kith_offers_hand_over(offers, r->t.now, done->id))
 		rc = kith_offers_drop(offers, r->t.now, done->id);
 	if (rc != 0)

@@ -112,6 +112,8 @@ KITH_MUST_USE int kith_offers_verify(const struct kith_offers *o, const struct k
 KITH_MUST_USE int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id);
 /* The session ended: what it offers is withdrawn. */
 void kith_offers_session_over(struct kith_offers *o, kith_us now, const void *session);
+/* Does that for one service of a session. Unlike kith_offers_drop(), it keeps the service's twin. */
+void kith_offers_end_session_of(struct kith_offers *o, kith_us now, const struct kith_definition *offer);
 /* The session of a service that was restored, until its client registers it again. */
 extern const char kith_awaited_session;
 static inline bool kith_offer_awaits_client(const struct kith_definition *offer)
