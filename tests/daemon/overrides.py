@@ -35,6 +35,7 @@ def an_override_outlasts_a_reload_and_a_crash(d):
     d.kith("reload")
     d.kith("override", "web", "--weight", "7", "--untag", "canary", "--meta", f"key={SECRET}")
     assert "nothing changed" in d.kith("override", "web", "--weight", "7")
+    assert d.kith("-q", "override", "web", "--weight", "7") == "" and "canary" in d.kith("-q", "override")
     d.conf.write_text("[service.web]\nport = 81\ntag = canary\n")
     d.kith("reload")
     d.kill_and_restart()

@@ -130,11 +130,11 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r, const char
 	while (kith_value_next(&walk, &v))
 		add_row(&t, r, v);
 	failed = t.failed;
-	if (t.rows > 0)
-		kith_table_print(&t, c);
-	else
+	if (t.rows == 0)
 		kith_cli_say(c, "%s has no override",
 			     kith_clean(id != NULL ? id : "this host", clean, sizeof(clean)));
+	else if (id == NULL || !c->quiet) /* after a change, the table only confirms it */
+		kith_table_print(&t, c);
 	kith_table_fini(&t);
 	if (kith_change_is_none(r))
 		kith_cli_say(c, "nothing changed");
