@@ -56,6 +56,7 @@ def a_command_decides_a_tag(d):
 def bad_settings_are_refused_without_their_value(d):
     for line, problem in [(f"a = true {SECRET}", "exec = yes"),
                           (f"a,b = http://127.0.0.1:1/{SECRET}", "check.tag.* must name a tag"),
+                          (f"{'a' * 64} = true {SECRET}", "at most 63 bytes"),
                           (f"a = http://127.0.0.1:1/{SECRET * 400}", "check.tag.* is too long")]:
         d.conf.write_text(f"[service.db]\ncheck.tag.{line}\n")
         done = subprocess.run([f"{BUILD}/kithd", "--check", "-c", d.conf, "--state", d.home / "state"],
@@ -64,7 +65,9 @@ def bad_settings_are_refused_without_their_value(d):
         assert problem in done.stderr, done
     configure(d)
     assert "must be a URL" in d.kith("register", "db", "--check-tag", "a=true", code=2)
-    assert "TAG=URL" in d.kith("register", "db", "--check-tag", "a", code=2)
+    for value in "a", "a=":
+        assert "TAG=URL" in d.kith("register", "db", "--check-tag", value, code=2)
+    assert "only one check" in d.kith("register", "db", *["--check-tag=a=http://127.0.0.1:1/"] * 2, code=2)
 
 
 class Patroni(http.server.BaseHTTPRequestHandler):

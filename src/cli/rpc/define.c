@@ -100,7 +100,8 @@ static bool parse(const struct kith_field *f, const char *text, int64_t *number)
 		return true;
 	}
 	if (f->type == KITH_VALUE_PAIRS)
-		is_valid = *text != '=' && strchr(text, '=') != NULL;
+		is_valid = *text != '=' && strchr(text, '=') != NULL &&
+			   (f->place != KITH_PLACE_KIND || strchr(text, '=')[1] != '\0');
 	else if (f->type == KITH_VALUE_NUMBER || f->type == KITH_VALUE_PORTS)
 		is_valid = kith_number_parse(f->type == KITH_VALUE_PORTS ? strrchr(text, '=') + 1 : text,
 					     (unsigned long)f->least, (unsigned long)f->greatest, &whole);

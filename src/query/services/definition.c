@@ -342,7 +342,10 @@ static int read_checks(struct reading *g, struct kith_value map)
 		if (kith_definition_add_check(g->d, &check) != 0)
 			return object(g, "checks", "must fit 40 KiB together; shorten their headers");
 		if (g->d->check_count == before)
-			return object(g, "checks", "must have unique ids");
+			return object(g, "checks",
+				      check.id[0] == '\0' && kith_check_sets_tag(&check)
+					      ? "must have only one check for each tag"
+					      : "must have unique ids");
 	}
 	return 0;
 }
