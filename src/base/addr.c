@@ -84,6 +84,14 @@ bool kith_addr_is_link_local4(const struct kith_addr *a)
 	return a->family == 4 && a->ip[0] == 169 && a->ip[1] == 254;
 }
 
+bool kith_addr_is_private4(const struct kith_addr *a)
+{
+	const uint8_t *ip = a->ip;
+
+	return a->family == 4 && (ip[0] == 10 || (ip[0] == 172 && ip[1] >> 4 == 1) ||
+				  (ip[0] == 192 && ip[1] == 168) || (ip[0] == 100 && ip[1] >> 6 == 1));
+}
+
 static bool is_usable4(const uint8_t *ip)
 {
 	static const uint8_t broadcast[4] = {255, 255, 255, 255};

@@ -22,6 +22,7 @@ struct kith_addr kith_addr_make(uint8_t family, const uint8_t *ip, uint16_t port
 bool kith_addr_is_usable(const struct kith_addr *a);
 bool kith_addr_is_loopback(const struct kith_addr *a);
 bool kith_addr_is_link_local4(const struct kith_addr *a); /* 169.254.0.0/16 */
+bool kith_addr_is_private4(const struct kith_addr *a);    /* RFC 1918, and 100.64.0.0/10 */
 bool kith_addr_is_unspecified(const struct kith_addr *a);
 /* "10.0.0.1:5484", "[fd00::1]:5484", without port when it is 0 ("fd00::1" then without brackets),
  * "-" for family 0; RFC 5952 form. Returns buf. */

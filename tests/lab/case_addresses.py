@@ -4,11 +4,12 @@
 
 import pathlib
 import resource
+import socket
 import subprocess
 import time
 
 from datacenter import add_other_cards, advertised, ip, kith, plug, problems, reaches, start, unplug
-from lab import BOUND_S, KITH, KITHD, check, run, say, scene, wait_for
+from lab import BOUND_S, KITH, KITHD, check, run, say, scene, until, wait_for
 
 SETTLE_S = 0.25  # delay_us in host/netwatch.c
 FAST = "[timing]\nprofile = local\n"
@@ -356,13 +357,15 @@ def container_finds_its_address(lab):
     start(inner)
     inner.kith("register", "web:18080")
     wait_for(lambda: advertised(seed, inner) == {inner.seed()}, BOUND_S, "it advertises the outer address")
-    wait_for(lambda: f"{inner.address()}:18080" in str(seed.kith("services", "web")), BOUND_S,
-             "its service has that address")
+    wait_for(lambda: [s["addrs"] for s in seed.kith("services", "web").get("services", [])]
+             == [[inner.address()]], BOUND_S, "its service has that address")
     wait_for(lambda: not problems(seed) and not problems(inner), BOUND_S, "and nobody reports a problem")
     lab.wait_kept()
+    until(lambda: socket.inet_aton(inner.address()) in pathlib.Path(inner.state, "kept").read_bytes())
     seed.stop()
     inner.kill()
     start(inner)
+    until(lambda: advertised(inner, inner))
     check("it has the address after a crash, without a seed", advertised(inner, inner) == {inner.seed()})
 
 

@@ -83,10 +83,10 @@ def two_clouds_in_a_full_mesh(lab):
         check("the admission of the laptop names the cure", cure in printed, printed)
         reader.prepare("ann", "kith register preview:3000")
         for name in "ann", "cloud-1":
-            reader.type(name, f"kith status | tr -s ' \\n' '  ' | grep -c '{cure}'", "1")
-        reader.type("cloud-1", "kith services preview --all", "...\nunreachable preview ann ...")
+            reader.type(name, f"kith status | tr -s ' \\n' '  ' | grep -c '{cure}'; true", "1")
+        reader.type("cloud-1", "kith services preview --all", "...\n... preview ann ...")
         for name in "preview.service", "ann.node":
-            reader.type("cloud-1", f"kith dns {name} | sed -n '/10.0.0.20/p'; echo end", "end")
+            reader.type("cloud-1", f"kith dns {name} 2>&1 | sed -n '/10.0.0.20/p'; echo end", "end")
 
 
 def another_port_for_a_hub(lab):

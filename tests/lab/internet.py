@@ -130,6 +130,11 @@ class Computer(Host):
         return next(f"{prefix}{self.number}" for prefix in self.site.prefixes
                     if family in (None, "6" if ":" in prefix else "4"))
 
+    def allow_hairpin(self):
+        """With br_netfilter, the bridge would drop what the host sends to its own public address."""
+        with inside(self.site.namespace):
+            ip(f"link set port{self.index} type bridge_slave hairpin on", "link set lan promisc on")
+
     def enter(self, site, number):
         """Leaves its site, if it has one, and gets a card in this one."""
         if self.site is not None:

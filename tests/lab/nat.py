@@ -115,6 +115,7 @@ def homes_and_clouds(lab):
     """h1 and h2 are the hubs. h3 and h4 share a home, and h5 has h4's address in another. h7 is spare."""
     mapped, public, first, second, twin, forgetful, spare = lab.hosts
     mapped.enter(lab.net.cloud("10.0.0.", "198.51.100."), 1)
+    mapped.allow_hairpin()
     public.enter(lab.net.routed("192.0.2."), 2)
     first.enter(lab.net.home(HOME), 3)
     second.enter(first.site, 4)

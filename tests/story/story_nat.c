@@ -260,11 +260,13 @@ static void a_port_that_is_forwarded_later_is_found(void)
 
 /* --- the founder ----------------------------------------------------------------------------- */
 
-static struct cluster *with_founder(bool has_hairpin)
+static struct cluster *with_founder(bool is_partial, bool has_hairpin)
 {
-	struct cluster *c = with_seeds(false, 1, 2);
+	struct cluster *c = with_seeds(is_partial, 1, 2);
 
 	put_in_cloud(c, 0, EAST);
+	if (is_partial)
+		put_at_home(c, 1);
 	c->net.hosts[0].has_hairpin = has_hairpin;
 	c->nodes[0].seed_hosts = 0;
 	start_rest(c);
@@ -273,19 +275,24 @@ static struct cluster *with_founder(bool has_hairpin)
 
 static void the_founder_adopts_a_dialled_address_that_leads_back(void)
 {
-	struct cluster *c = with_founder(true);
+	struct cluster *c = with_founder(false, true);
 
 	wait_addresses(c, 0, OUTER);
 	wait_all_answers(c);
+	cluster_free(&c);
+	c = with_founder(true, true);
+	wait_addresses(c, 0, BOTH);
 	cluster_free(&c);
 }
 
 static void the_founder_adopts_no_address_that_it_cannot_check(void)
 {
-	struct cluster *c = with_founder(false);
+	for (int is_partial = 0; is_partial < 2; is_partial++) {
+		struct cluster *c = with_founder(is_partial, false);
 
-	keep_addresses(c, 0, 0, INNER);
-	cluster_free(&c);
+		keep_addresses(c, 0, 0, INNER);
+		cluster_free(&c);
+	}
 }
 
 static bool has_listened(const struct kith_nat *t, const struct kith_addr *planted)
@@ -323,12 +330,12 @@ static void lie_for_a_while(struct cluster *c, struct kith_addr planted)
 
 static void an_ordinary_member_cannot_plant_an_address(void)
 {
-	for (int is_partial = 0; is_partial < 2; is_partial++) {
-		struct cluster *c = with_seeds(is_partial, 1, 4);
+	for (int variant = 0; variant < 4; variant++) {
+		struct cluster *c = with_seeds(variant % 2 != 0, 1, 4);
 
 		put_in_cloud(c, 0, EAST);
 		put_in_cloud(c, 1, EAST);
-		c->nodes[0].seed_hosts = (uint64_t)is_partial;
+		c->nodes[0].seed_hosts = variant < 2 ? 0 : 1;
 		start_rest(c);
 		cluster_run(c, weather->one_way_us * 8);
 		lie_for_a_while(c, cluster_addr(c, 2));

@@ -454,14 +454,23 @@ void kith_nat_on_seen(struct kith_node *n, const struct kith_stream *s, struct k
 	}
 }
 
-/* Any member can name any address here. So the address must be that of one of the node's seeds, or
- * else the node must have no seeds and no member that reaches it. */
+/* In a partial mesh acks prove nothing, but a call from the internet to a private address does. */
+static bool needs_address(const struct kith_node *n, const struct kith_stream *s)
+{
+	const struct kith_addr *inner = kith_addresses_first_inner(n->nat, s->addr.family);
+
+	if (!kith_mesh_is_partial(n))
+		return n->nat->reached_at == KITH_NEVER && !n->nat->result.is_alone;
+	return kith_nat_outer(n).family == 0 && inner != NULL && kith_addr_is_private4(inner) &&
+	       !kith_addr_is_private4(&s->addr);
+}
+
+/* Any member can name any address here, so a node with seeds considers only theirs. */
 static void on_dialled(struct kith_node *n, const struct kith_stream *s, const struct kith_addr *at)
 {
 	struct kith_nat *t = n->nat;
 	const bool is_full = !kith_mesh_is_partial(n);
-	const bool is_founder = is_full && n->join->seed_count == 0 &&
-				t->reached_at == KITH_NEVER && !t->result.is_alone;
+	const bool is_founder = n->join->seed_count == 0 && needs_address(n, s);
 
 	if (!(kith_join_is_seed_address(n, at) || is_founder) ||
 	    kith_peer_lists(n->own->peer, at) >= 0 || !open_result(n, at))
