@@ -258,6 +258,35 @@ static void a_port_that_is_forwarded_later_is_found(void)
 	cluster_free(&c);
 }
 
+static void neighbours_whose_ports_open_late_move_outside(void)
+{
+	struct cluster *c = with_seeds(false, 1, 3);
+
+	put_at_home(c, 1);
+	put_at_home(c, 2);
+	start_rest(c);
+	cluster_run(c, 300 * S);
+	c->net.hosts[1].is_forwarded = c->net.hosts[2].is_forwarded = true;
+	cluster_run(c, 300 * S);
+	wait_addresses(c, 1, OUTER);
+	wait_addresses(c, 2, OUTER);
+	cluster_free(&c);
+}
+
+static void a_crowd_in_one_cloud_moves_outside(void)
+{
+	struct cluster *c = with_seeds(false, 1, 60);
+
+	c->opts.check = false;
+	for (uint32_t i = 1; i < c->count; i++)
+		put_in_cloud(c, i, EAST);
+	start_rest(c);
+	cluster_run(c, 200 * S);
+	for (uint32_t i = 1; i < c->count; i++)
+		assert_int_equal(advertised(c, i), OUTER);
+	cluster_free(&c);
+}
+
 /* --- the founder ----------------------------------------------------------------------------- */
 
 static struct cluster *with_founder(bool is_partial, bool has_hairpin)
@@ -428,6 +457,8 @@ int main(void)
 		SCENE(a_member_that_moves_behind_nat_must_answer_anew),
 		SCENE(a_running_host_that_moves_into_a_cloud_is_a_newcomer),
 		SCENE(a_port_that_is_forwarded_later_is_found),
+		SCENE(neighbours_whose_ports_open_late_move_outside),
+		CALM_SCENE(a_crowd_in_one_cloud_moves_outside),
 		SCENE(the_founder_adopts_a_dialled_address_that_leads_back),
 		SCENE(the_founder_adopts_no_address_that_it_cannot_check),
 		SCENE(an_ordinary_member_cannot_plant_an_address),

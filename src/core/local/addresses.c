@@ -6,6 +6,7 @@
 #include "core/local/join.h"
 #include "core/local/own.h"
 #include "core/members/lost.h"
+#include "core/members/ring.h"
 #include "core/mesh/mesh.h"
 #include <string.h>
 
@@ -30,6 +31,22 @@ bool kith_addresses_have_result(const struct kith_nat *t)
 {
 	for (uint8_t i = 0; i < t->inner_count; i++)
 		if (kith_addresses_digest(&t->inner[i]) == t->result.inner_digest)
+			return true;
+	return false;
+}
+
+bool kith_addresses_is_taken(const struct kith_node *n, const struct kith_addr *addr)
+{
+	for (uint32_t i = 0; i < n->peers->count; i++)
+		if (!kith_ring_at(n, i)->is_self && kith_peer_lists(kith_ring_at(n, i), addr) >= 0)
+			return true;
+	return false;
+}
+
+bool kith_addresses_have_seed(const struct kith_node *n)
+{
+	for (uint8_t i = 0; i < n->nat->inner_count; i++)
+		if (kith_join_is_seed_address(n, &n->nat->inner[i]))
 			return true;
 	return false;
 }

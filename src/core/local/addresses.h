@@ -16,6 +16,10 @@ const struct kith_addr *kith_addresses_first_inner(const struct kith_nat *t, uin
 /* Returns whether t->result is about a present inner address. A host may lack that address for a
  * while, as before its first DHCP lease. */
 bool kith_addresses_have_result(const struct kith_nat *t);
+/* Returns whether another member lists the address. */
+bool kith_addresses_is_taken(const struct kith_node *n, const struct kith_addr *addr);
+/* Returns whether an inner address is that of a seed. */
+bool kith_addresses_have_seed(const struct kith_node *n);
 /* Signs a new record if its addresses or its mark change. */
 void kith_addresses_publish(struct kith_node *n);
 

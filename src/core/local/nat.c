@@ -141,9 +141,8 @@ static void dismiss(struct kith_node *n, struct kith_nat_witness *w)
 /* A marked node has had no such member yet, or only those behind the same NAT. */
 static bool is_settled(const struct kith_nat *t, kith_us at)
 {
-	return t->result.is_settled ||
-	       (t->reached_at != KITH_NEVER &&
-		((t->is_known && !t->result.is_marked) || at - t->reached_at >= newcomer_us));
+	return t->result.is_settled || (t->reached_at != KITH_NEVER && !t->result.is_marked &&
+					(t->is_known || at - t->reached_at >= newcomer_us));
 }
 
 static bool is_outside(const struct kith_nat *t)
@@ -155,8 +154,10 @@ static void note_reached(struct kith_node *n)
 {
 	struct kith_nat *t = n->nat;
 
-	if (t->result.is_alone && kith_addresses_have_result(t))
+	if (t->result.is_alone && kith_addresses_have_result(t)) {
+		t->is_restored = false;
 		return;
+	}
 	t->reached_at = kith_us_min(t->reached_at, n->now);
 	t->result.is_settled = kith_addresses_have_result(t) && is_settled(t, n->now);
 }
@@ -183,6 +184,7 @@ static bool open_result(struct kith_node *n, const struct kith_addr *outer)
 	    kith_addr_is_loopback(outer))
 		return false;
 	if (!kith_addresses_have_result(t)) {
+		t->is_known &= t->result.inner_digest == 0; /* else they knew another address */
 		t->result = (struct kith_nat_result){.inner_digest = kith_addresses_digest(inner)};
 		t->is_restored = false;
 	}
@@ -390,7 +392,8 @@ static void on_checked(struct kith_node *n, enum kith_seed_result result)
 {
 	struct kith_nat *t = n->nat;
 	const bool is_first_hub = !t->has_met_seed && kith_join_is_seed_address(n, &t->candidate) &&
-				  t->reached_at == KITH_NEVER;
+				  t->reached_at == KITH_NEVER &&
+				  !kith_addresses_is_taken(n, &t->candidate);
 	const bool has_it = kith_addr_eq(&t->candidate, &t->result.outer);
 
 	if (result == KITH_SEED_TIMEOUT && (has_it || !is_first_hub) && ++t->checks < CHECKS)
@@ -437,9 +440,15 @@ void kith_nat_on_seen(struct kith_node *n, const struct kith_stream *s, struct k
 	const struct kith_addr *inner = kith_addresses_first_inner(t, seen.family);
 	const bool is_full = !kith_mesh_is_partial(n);
 
-	if (inner == NULL || s->local.family == 0 || kith_addr_same_host(&seen, &s->local) ||
-	    !kith_join_is_seed_address(n, &s->addr))
+	if (inner == NULL || s->local.family == 0 || !kith_join_is_seed_address(n, &s->addr))
 		return;
+	if (kith_addr_same_host(&seen, &s->local)) {
+		const struct kith_nat_witness w = {s->peer, s->addr, kith_nat_outer(n), false};
+
+		if (is_full && t->is_restored && t->result.is_alone && w.outer.family != 0)
+			add_witness(n, s, &w); /* the outer address may have gone with the NAT */
+		return;
+	}
 	seen.port = inner->port;
 	if (kith_addr_is_among(&seen, t->inner, t->inner_count) || !open_result(n, &seen) ||
 	    (kith_addr_same_host(&seen, &t->result.outer) && (!is_full || t->result.is_alone)) ||
@@ -460,7 +469,8 @@ static bool needs_address(const struct kith_node *n, const struct kith_stream *s
 	const struct kith_addr *inner = kith_addresses_first_inner(n->nat, s->addr.family);
 
 	if (!kith_mesh_is_partial(n))
-		return n->nat->reached_at == KITH_NEVER && !n->nat->result.is_alone;
+		return n->nat->reached_at == KITH_NEVER &&
+		       (!n->nat->result.is_alone || n->nat->is_restored);
 	return kith_nat_outer(n).family == 0 && inner != NULL && kith_addr_is_private4(inner) &&
 	       !kith_addr_is_private4(&s->addr);
 }
@@ -499,7 +509,7 @@ void kith_nat_on_found(struct kith_node *n, const struct kith_stream *s, struct 
 		if (is_outside(t) && memcmp(&t->finder, &s->peer, sizeof(s->peer)) == 0)
 			set_outer(n, t->result.outer, false); /* loss has delayed this call-back */
 		note_reached(n);
-		if (w != NULL)
+		if (w != NULL && !is_outside(t))
 			prove(n, w);
 	}
 }
@@ -536,14 +546,6 @@ void kith_nat_on_record(struct kith_node *n, const struct kith_member_fact *reco
 		check(n, &t->result.outer);
 }
 
-static bool has_inner_seed(const struct kith_node *n)
-{
-	for (uint8_t i = 0; i < n->nat->inner_count; i++)
-		if (kith_join_is_seed_address(n, &n->nat->inner[i]))
-			return true;
-	return false;
-}
-
 static void on_seed_end(struct kith_node *n, const struct kith_stream *s,
 			enum kith_seed_result result)
 {
@@ -556,7 +558,7 @@ static void on_seed_end(struct kith_node *n, const struct kith_stream *s,
 		enter(n, KITH_NAT_PINGING, 0);
 	/* A hub that has a seed's address already is probably behind a load balancer too. */
 	if (result == KITH_SEED_SELF && s->local.family != 0 &&
-	    !kith_addr_same_host(&s->addr, &s->local) && !has_inner_seed(n) &&
+	    !kith_addr_same_host(&s->addr, &s->local) && !kith_addresses_have_seed(n) &&
 	    open_result(n, &s->addr) && !t->result.is_alone)
 		set_outer(n, s->addr, false);
 }

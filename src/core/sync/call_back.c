@@ -43,7 +43,7 @@ static bool lacks_address(const struct kith_node *n, const struct kith_stream *s
 	       kith_peer_lists(p, &s->addr) < 0 && !kith_addr_is_loopback(&s->addr) &&
 	       (kith_mesh_is_partial(n)
 			? !kith_peer_is_up(p) || kith_mesh_reach(n, p) >= KITH_REACH_INBOUND
-			: !p->has_answered_at_address);
+			: !kith_peer_is_up(p) || !p->has_answered_at_address);
 }
 
 /* Any connection then serves as the call-back to the inner address, which loss may have stopped. */
