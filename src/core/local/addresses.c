@@ -35,6 +35,24 @@ bool kith_addresses_have_result(const struct kith_nat *t)
 	return false;
 }
 
+void kith_addresses_renew_result(struct kith_nat *t, const struct kith_addr *inner)
+{
+	if (inner == NULL || kith_addresses_have_result(t))
+		return;
+	t->is_known &= t->result.inner_digest == 0; /* else members knew another address */
+	t->result = (struct kith_nat_result){.inner_digest = kith_addresses_digest(inner)};
+	t->is_restored = false;
+}
+
+/* After a restart, members know the address, so the first of them would settle the node anyway. */
+struct kith_nat_result kith_addresses_kept_result(const struct kith_nat *t)
+{
+	struct kith_nat_result r = t->result;
+
+	r.is_settled |= t->reached_at != KITH_NEVER && !r.is_marked && !r.is_alone;
+	return r;
+}
+
 bool kith_addresses_is_taken(const struct kith_node *n, const struct kith_addr *addr)
 {
 	for (uint32_t i = 0; i < n->peers->count; i++)

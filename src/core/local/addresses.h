@@ -16,6 +16,10 @@ const struct kith_addr *kith_addresses_first_inner(const struct kith_nat *t, uin
 /* Returns whether t->result is about a present inner address. A host may lack that address for a
  * while, as before its first DHCP lease. */
 bool kith_addresses_have_result(const struct kith_nat *t);
+/* Unless the result holds, starts an empty one for that inner address. NULL changes nothing. */
+void kith_addresses_renew_result(struct kith_nat *t, const struct kith_addr *inner);
+/* Returns the result for a snapshot. */
+struct kith_nat_result kith_addresses_kept_result(const struct kith_nat *t);
 /* Returns whether another member lists the address. */
 bool kith_addresses_is_taken(const struct kith_node *n, const struct kith_addr *addr);
 /* Returns whether an inner address is that of a seed. */

@@ -71,6 +71,7 @@ void kith_nat_restore(struct kith_node *n, const struct kith_nat_result *result)
 {
 	struct kith_nat *t = n->nat;
 
+	t->may_be_settled = false;
 	if (!t->is_on)
 		return;
 	t->result = *result;
@@ -150,10 +151,12 @@ static bool is_outside(const struct kith_nat *t)
 	return t->result.is_alone && t->result.outer.family != 0;
 }
 
+/* The result matters even without NAT, because the next run may meet a witness before a member. */
 static void note_reached(struct kith_node *n)
 {
 	struct kith_nat *t = n->nat;
 
+	kith_addresses_renew_result(t, kith_addresses_first_inner(t, 4));
 	if (t->result.is_alone && kith_addresses_have_result(t)) {
 		t->is_restored = false;
 		return;
@@ -173,8 +176,7 @@ static void prove(struct kith_node *n, struct kith_nat_witness *w)
 	dismiss(n, w);
 }
 
-/* Starts a new result, unless there is one for the present address. Returns false if the node has no
- * address of that family. */
+/* Returns false if the node has no address of that family. */
 static bool open_result(struct kith_node *n, const struct kith_addr *outer)
 {
 	struct kith_nat *t = n->nat;
@@ -183,11 +185,7 @@ static bool open_result(struct kith_node *n, const struct kith_addr *outer)
 	if (!t->is_on || inner == NULL || n->own->is_over || !kith_addr_is_usable(outer) ||
 	    kith_addr_is_loopback(outer))
 		return false;
-	if (!kith_addresses_have_result(t)) {
-		t->is_known &= t->result.inner_digest == 0; /* else they knew another address */
-		t->result = (struct kith_nat_result){.inner_digest = kith_addresses_digest(inner)};
-		t->is_restored = false;
-	}
+	kith_addresses_renew_result(t, inner);
 	return true;
 }
 
@@ -321,7 +319,7 @@ static void weigh_candidate(struct kith_node *n)
 
 	if (is_of_seed && (t->result.is_alone || kith_mesh_is_partial(n))) {
 		set_outer(n, t->candidate, t->result.is_alone);
-	} else if (is_settled(t, t->test_began_at)) {
+	} else if (t->may_be_settled || is_settled(t, t->test_began_at)) {
 		if (is_of_seed)
 			set_outer(n, t->candidate, false); /* for a later partial mesh */
 		fail(n);

@@ -34,7 +34,7 @@ struct kith_nat_witness {
 
 /* What the snapshot keeps. It holds only while the node has the inner address of the digest. */
 struct kith_nat_result {
-	uint32_t inner_digest;	/* 0: no NAT is known */
+	uint32_t inner_digest;	/* 0: there is no result */
 	struct kith_addr outer; /* it has led to this node; or family 0 */
 	bool is_alone;		/* an outer address replaces the inner ones of its family */
 	bool is_marked;
@@ -46,11 +46,12 @@ struct kith_nat {
 	struct kith_addr inner[KITH_ADDRS_MAX]; /* those of services come last, with port 0 */
 	uint8_t inner_count;
 	struct kith_nat_result result;
-	bool is_restored;   /* no member has confirmed result.outer to this process */
-	bool is_known;	    /* members knew the inner address before this process */
-	bool is_proven;	    /* a seed has reached it, or has seen no NAT */
-	bool has_met_seed;  /* a seed has answered, so the node is not the first hub */
-	kith_us reached_at; /* when a member first reached the inner address, or KITH_NEVER */
+	bool is_restored;    /* no member has confirmed result.outer to this process */
+	bool is_known;	     /* members knew the inner address before this process */
+	bool may_be_settled; /* the snapshot has answers but no result, like those of 1.7.0 */
+	bool is_proven;	     /* a seed has reached it, or has seen no NAT */
+	bool has_met_seed;   /* a seed has answered, so the node is not the first hub */
+	kith_us reached_at;  /* when a member first reached the inner address, or KITH_NEVER */
 
 	enum kith_nat_state state;
 	struct kith_nat_witness witnesses[KITH_NAT_WITNESSES_MAX]; /* the first is under test */

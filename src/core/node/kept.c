@@ -373,6 +373,7 @@ int kith_kept_restore(struct kith_node *n, struct kith_bytes entry)
 		if ((h.flags & FLAG_HUB) != 0)
 			kith_mesh_restore_hub(n);
 		n->partners->is_informed = is_recent(n, &h);
+		n->nat->may_be_settled = h.answered != 0;
 		if (h.answered != 0)
 			n->probes->answered = n->probes->answered_on_port = monotonic(n, h.answered);
 	}

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cur.h"
+#include "core/local/addresses.h"
 #include "core/trust/trust.h"
 
 /* A time of the monotonic clock as unix seconds; 0: never. */
@@ -141,7 +142,7 @@ static void write_row(struct kith_wr *w, const struct kith_addr *addr, uint8_t f
 
 static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 {
-	const struct kith_nat_result *nat = &n->nat->result;
+	const struct kith_nat_result nat = kith_addresses_kept_result(n->nat);
 	struct kith_wr w;
 
 	n->kept->marked_answer_at = n->probes->answered;
@@ -153,12 +154,12 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 		write_row(&w, &lost->addr, lost->has_stopped,
 			  (uint32_t)(kith_us_elapsed(lost->since, n->now) / KITH_SECOND));
 	}
-	if (nat->inner_digest != 0)
-		write_row(&w, &nat->outer,
-			  (uint8_t)(ROW_NAT | (nat->is_alone ? ROW_ALONE : 0) |
-				    (nat->is_marked ? ROW_MARKED : 0) |
-				    (nat->is_settled ? ROW_SETTLED : 0)),
-			  nat->inner_digest);
+	if (nat.inner_digest != 0)
+		write_row(&w, &nat.outer,
+			  (uint8_t)(ROW_NAT | (nat.is_alone ? ROW_ALONE : 0) |
+				    (nat.is_marked ? ROW_MARKED : 0) |
+				    (nat.is_settled ? ROW_SETTLED : 0)),
+			  nat.inner_digest);
 	n->lost->is_changed = false;
 	return finish(n, &w, entry);
 }
