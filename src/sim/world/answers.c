@@ -152,6 +152,12 @@ struct answers_instance answers_find(struct cluster_node *n, uint32_t owner, con
 	return e != NULL ? e->is : (struct answers_instance){0};
 }
 
+bool answers_are_stale(struct cluster_node *n)
+{
+	answers_update(n);
+	return kith_alone_is_keeping(&n->answers->directory.alone);
+}
+
 static struct entry *first_entry(const struct cluster_node *n)
 {
 	return n->answers != NULL ? n->answers->entries : NULL;

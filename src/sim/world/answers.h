@@ -23,6 +23,8 @@ bool answers_update(struct cluster_node *n);
 void answers_close(struct cluster_node *n);
 /* Returns the state of an instance at a running host; all zero if the host never knew it. */
 struct answers_instance answers_find(struct cluster_node *n, uint32_t owner, const char *name);
+/* Returns whether the host has lost all contact, and marks its answers as stale. */
+bool answers_are_stale(struct cluster_node *n);
 /* Returns the highest `run` of all instances at the host, and sets *owner to that of the instance. */
 uint32_t answers_longest_run(const struct cluster_node *n, uint32_t *owner);
 /* These set `changes` or `run` of every instance to 0, at all hosts. */

@@ -205,7 +205,8 @@ static bool must_know(const struct truth *t, uint32_t host, uint32_t owner)
 	return o->changed_at + (n->node == NULL ? absence_max_us : 0) < t->hosts[host].knows_until;
 }
 
-/* `only` is the name of one service, or NULL for all. */
+/* `only` is the name of one service, or NULL for all. A host that is alone cannot tell stopped owners
+ * from a cut, so it may keep their instances if it says so. */
 static void check_answers(const struct truth *t, uint32_t host, const char *only)
 {
 	struct cluster_node *n = &t->c->nodes[host];
@@ -232,7 +233,8 @@ static void check_answers(const struct truth *t, uint32_t host, const char *only
 		if (owner != CLUSTER_ANY && must_know(t, host, owner) &&
 		    (only == NULL || strcmp(only, name) == 0) &&
 		    !is_offered(&t->c->nodes[owner], name) &&
-		    answers_find(n, owner, name).port != 0)
+		    answers_find(n, owner, name).port != 0 &&
+		    !(t->c->nodes[owner].node == NULL && answers_are_stale(n)))
 			report(t, host, "keeps", name, owner);
 	}
 }
