@@ -5,6 +5,8 @@
 #include "directory/closed_in.h"
 #include "directory/external.h"
 
+#include <kith/mesh.h>
+
 #define RETURN_REST_US (5 * KITH_SECOND) /* between the tests of a member that keeps returning */
 
 /* --- the table --- */
@@ -154,12 +156,24 @@ bool kith_closed_is_open(const struct kith_closed *c, const struct kith_listed_m
 	return m->member.self || m->closed.open_in == c->moves + 1;
 }
 
+/* If neither pings nor zones choose among a member's addresses, clients may get all and use another. */
+static bool has_second_way(const struct kith_directory *d, const struct kith_member *m)
+{
+	if (kith_regions_are_on(&d->regions) || kith_node_mesh(d->node) == KITH_MESH_PARTIAL)
+		return false;
+	for (const struct kith_addr *a = m->addrs; a < m->addrs + m->addr_count; a++)
+		if (!kith_addr_same_host(a, kith_closed_addr(m, a->family)))
+			return true;
+	return false;
+}
+
 void kith_closed_review(struct kith_directory *d, struct kith_listed_member *m)
 {
 	const struct kith_closed_port *gossip = kith_closed_port_find(m, KITH_CLOSED_GOSSIP);
 	const bool has_missed = gossip != NULL && gossip->misses_left < KITH_CLOSED_FIRST_MISSES;
 
-	if (!d->closed.is_on || kith_closed_is_open(&d->closed, m) || !kith_closed_is_present(m))
+	if (!d->closed.is_on || kith_closed_is_open(&d->closed, m) || !kith_closed_is_present(m) ||
+	    has_second_way(d, &m->member))
 		return;
 	for (uint32_t i = 0; i < kith_ranked_count(m->offers); i++) {
 		const struct kith_listed_offer *e = kith_listed_offer_in(m, i);

@@ -278,6 +278,16 @@ static void both_families_must_be_silent(void **state)
 	assert_int_equal(answer(), ALL);
 }
 
+static void a_host_with_two_cards_gets_no_test(void **state)
+{
+	(void)state;
+	member(1)->addrs[1] = (struct kith_addr){.family = 4, .port = 5484, .ip = {100, 64, 0, 2}};
+	member(1)->addr_count = 2;
+	settle();
+	assert_int_equal(answer_after_s(60), ALL);
+	assert_int_equal(tests[1][GOSSIP], 0);
+}
+
 static void a_move_starts_anew(void **state)
 {
 	(void)state;
@@ -459,6 +469,7 @@ int main(void)
 		TEST(a_later_witness_proves_tcp),
 		TEST(one_open_named_port_keeps_the_instance),
 		TEST(both_families_must_be_silent),
+		TEST(a_host_with_two_cards_gets_no_test),
 		TEST(a_move_starts_anew),
 		TEST(a_test_that_was_not_made_is_no_miss),
 		TEST(the_switch_ends_it_all),
