@@ -23,7 +23,7 @@ targets_of() { # GUARD
 
 run_test() { # PATH TEST
 	case $1 in
-	*.c) set -- ONLY_TEST="$2" LD_PRELOAD="$build/select.so" "$build/${1%.c}" ;;
+	*.c) set -- ONLY_TEST="$2" LD_PRELOAD="${build:?}/select.so" "$build/${1%.c}" ;;
 	*.py) set -- python3 -B "${copy:?}/$1" ${2:+"$2"} ;;
 	*) set -- sh "$copy/$1" ;;
 	esac

@@ -393,15 +393,17 @@ static void on_checked(struct kith_node *n, enum kith_seed_result result)
 				  t->reached_at == KITH_NEVER &&
 				  !kith_addresses_is_taken(n, &t->candidate);
 	const bool has_it = kith_addr_eq(&t->candidate, &t->result.outer);
+	const bool is_full = !kith_mesh_is_partial(n);
+	const bool keeps_it = has_it && (t->result.is_alone || !is_full);
+	const bool is_own =
+		result == KITH_SEED_SELF ||
+		(is_first_hub && (result == KITH_SEED_TIMEOUT || result == KITH_SEED_REFUSED));
 
 	if (result == KITH_SEED_TIMEOUT && (has_it || !is_first_hub) && ++t->checks < CHECKS)
 		dial(n, KITH_NAT_CHECKING, &t->candidate);
-	else if (has_it && (t->result.is_alone || kith_mesh_is_partial(n)))
-		rest(n); /* the node has it, and no other member has answered there */
-	else if (result == KITH_SEED_SELF ||
-		 (is_first_hub && (result == KITH_SEED_TIMEOUT || result == KITH_SEED_REFUSED)))
-		set_outer(n, t->candidate, !kith_mesh_is_partial(n));
-	else if (t->witness_count > 0 && !kith_mesh_is_partial(n))
+	else if (!keeps_it && is_own)
+		set_outer(n, t->candidate, is_full);
+	else if (!keeps_it && t->witness_count > 0 && is_full)
 		fail(n);
 	else
 		rest(n);
