@@ -9,7 +9,7 @@ unit_tests += \
 	%D%/directory/test_directory_ranked \
 	%D%/directory/test_directory_routing
 
-EXTRA_DIST += %D%/directory/closed_fixture.h %D%/directory/grade_fixture.h
+EXTRA_DIST += %D%/directory/churn_fixture.h %D%/directory/closed_fixture.h %D%/directory/grade_fixture.h
 
 tests_unit_directory_test_directory_directory_LDADD = $(query_ldadd)
 tests_unit_directory_test_directory_incremental_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
