@@ -31,7 +31,7 @@ void kith_review(struct kith_directory *d, const struct kith_review *r);
 bool kith_review_is_due(const struct kith_directory *d);
 /* Records that an answer was made from these instances. */
 void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *range);
-/* The same for each name that matches the glob. An empty glob matches all. */
+/* The same for each name that matches the glob. An empty glob matches all. It may pause. */
 void kith_review_asked_all(struct kith_directory *d, struct kith_bytes glob);
 /* For the directory: `o` holds a later record of the same instance. */
 void kith_review_inherit(struct kith_offer *o, const struct kith_offer *replaced);

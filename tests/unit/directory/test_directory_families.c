@@ -3,6 +3,7 @@
 #include "base/rng.h"
 #include "directory/address.h"
 #include "directory/moves.h"
+#include "directory/pause.h"
 #include "directory/targets.h"
 #include "unit/directory/grade_fixture.h"
 
@@ -104,6 +105,32 @@ static int set_up_dual(void **state)
 	set_up_idle(state);
 	assert_true(look_up());
 	return 0;
+}
+
+static void ask_in_a_pause(void *outcome)
+{
+	const struct dns_query q = dns_query("web.service.kith", DNS_A);
+	struct kith_bytes answer;
+
+	*(enum kith_dns_outcome *)outcome =
+		kith_dns_try_answer(dns, (struct kith_dns_client){0}, w.rpc.t,
+				    (struct kith_bytes){q.p, q.len}, &answer);
+}
+
+static void a_lookup_that_starts_tests_waits_for_the_end_of_a_walk(void **state)
+{
+	enum kith_dns_outcome outcome = KITH_DNS_ANSWERED;
+
+	(void)state;
+	d->pause.serve = ask_in_a_pause;
+	d->pause.ctx = &outcome;
+	kith_pause_now(d);
+	assert_int_equal(outcome, KITH_DNS_DEFERRED);
+	assert_true(look_up());
+	run_s(ROUND_S);
+	kith_pause_now(d);
+	assert_int_equal(outcome, KITH_DNS_ANSWERED);
+	d->pause.serve = NULL;
 }
 
 static void a_family_appears_once_it_has_answered(void **state)
@@ -462,6 +489,7 @@ int main(void)
 		TEST(an_outage_leaves_room_in_a_firewall_limit),
 		TEST(stored_results_apply_before_the_first_test),
 		IDLE(only_a_lookup_starts_tests_and_they_end),
+		IDLE(a_lookup_that_starts_tests_waits_for_the_end_of_a_walk),
 		TEST(the_first_answer_waits_for_its_tests),
 		IDLE(a_slow_family_neither_delays_the_answer_nor_repeats_the_test),
 		IDLE(a_late_first_family_changes_no_target),

@@ -118,11 +118,13 @@ bool kith_dns_is_remote(const struct kith_dns *dns, const struct kith_addr *sour
 
 enum kith_dns_outcome {
 	KITH_DNS_ANSWERED,
-	KITH_DNS_DEFERRED, /* nothing is counted; the caller repeats the query when a lookup has settled */
+	KITH_DNS_DEFERRED, /* nothing is counted; repeat the query after a lookup has settled, or a walk */
 	KITH_DNS_FORWARD   /* the message is an upstream query; see dns_forward.h */
 };
 
-/* Like kith_dns_answer(), for a caller that can wait for lookups and forward queries. */
+/* Like kith_dns_answer(), for a caller that can wait for lookups and forward queries. In a pause
+ * (directory/pause.h) it defers each query that needs another server, because asking one may log, and a
+ * line of the log may go into the reply that the walk is writing. */
 KITH_MUST_USE enum kith_dns_outcome kith_dns_try_answer(struct kith_dns *dns, struct kith_dns_client client,
 							struct kith_rpc_time t, struct kith_bytes query,
 							struct kith_bytes *message);
