@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "directory/directory_in.h"
 
-enum { INDEXED = 1 << KITH_SIEVES_MAX, FIXED_ALIASES = 3 };
+enum { FIXED_ALIASES = 3 };
 
 struct kith_alias {
 	struct kith_ranked link;
@@ -108,16 +108,20 @@ void kith_aliases_forget(struct kith_directory *d, struct kith_listed_offer *e)
 	e->aliases = NULL;
 }
 
+void kith_aliases_follow(struct kith_directory *d, struct kith_listed_offer *e)
+{
+	e->name->has_aliases = e->name->has_aliases && index_offer(d, e);
+}
+
 static bool index_range(struct kith_directory *d, struct kith_offer_range range)
 {
-	uint32_t rank = range.rank;
+	for (uint32_t i = 0; !range.group->has_aliases && i < range.count; i++) {
+		struct kith_listed_offer *e = kith_listed_offer_by_rank(d, range.rank + i);
 
-	while ((rank = kith_ranked_unmarked(d->sets.offers, rank, INDEXED)) <
-	       range.rank + range.count) {
-		if (!index_offer(d, kith_listed_offer_by_rank(d, rank)))
+		if (e->aliases == NULL && !index_offer(d, e))
 			return false;
-		kith_ranked_mark(d->sets.offers, rank, INDEXED, true);
 	}
+	range.group->has_aliases = true;
 	return true;
 }
 

@@ -3,7 +3,7 @@
  * directory/aliases.h: finds the instances of a service by their id, host or address.
  *
  * A service is indexed by its first search, so only the services that get reports take memory.
- * A change removes an instance from the index, and the next search adds it again.
+ * From then on, the index follows each change.
  */
 #ifndef KITH_DIRECTORY_ALIASES_H
 #define KITH_DIRECTORY_ALIASES_H
@@ -20,5 +20,7 @@ void kith_aliases_search(struct kith_directory *d, struct kith_offer_range range
 struct kith_addr kith_alias_addr(struct kith_bytes text);
 /* For the directory: a listed offer has changed or is about to go. */
 void kith_aliases_forget(struct kith_directory *d, struct kith_listed_offer *e);
+/* For the directory: adds the forgotten offer again if its service is indexed. */
+void kith_aliases_follow(struct kith_directory *d, struct kith_listed_offer *e);
 
 #endif

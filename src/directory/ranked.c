@@ -26,15 +26,10 @@ static uint64_t weight(const struct kith_ranked *set)
 	return (uint64_t)kith_ranked_count(set) + 1;
 }
 
-static uint16_t common_marks(const struct kith_ranked *set)
-{
-	return set != NULL ? set->common_marks : UINT16_MAX;
-}
-
 static void recount(struct kith_ranked *t)
 {
 	t->count = kith_ranked_count(t->child[0]) + 1 + kith_ranked_count(t->child[1]);
-	t->common_marks = common_marks(t->child[0]) & t->marks & common_marks(t->child[1]);
+	t->has_changed = true;
 }
 
 /* Makes the child on this side the root of the subtree. */
@@ -92,7 +87,7 @@ void kith_ranked_add(struct kith_ranked **set, kith_ranked_order *order, const v
 	struct kith_ranked **link = seek(&p, set, order, key);
 
 	KITH_ASSERT(*link == NULL);
-	*item = (struct kith_ranked){.count = 1};
+	*item = (struct kith_ranked){.count = 1, .has_changed = true};
 	*link = item;
 	rebalance(&p);
 }
@@ -175,37 +170,16 @@ struct kith_ranked *kith_ranked_at(struct kith_ranked *set, uint32_t rank)
 	}
 }
 
-void kith_ranked_mark(struct kith_ranked *set, uint32_t rank, uint16_t marks, bool is_set)
+void kith_ranked_touch(struct kith_ranked *set, kith_ranked_order *order, const void *key)
 {
-	struct kith_ranked **link = &set;
-	uint32_t before;
-	struct path p;
+	for (;;) {
+		int sign;
 
-	KITH_ASSERT(rank < kith_ranked_count(set));
-	p.depth = 0;
-	while ((before = kith_ranked_count((*link)->child[0])) != rank) {
-		link = descend(&p, link, rank > before);
-		KITH_ASSERT(*link != NULL);
-		rank -= rank > before ? before + 1 : 0;
+		KITH_ASSERT(set != NULL);
+		set->has_changed = true;
+		sign = order(key, set);
+		if (sign == 0)
+			return;
+		set = set->child[sign > 0];
 	}
-	(*link)->marks = (uint16_t)(is_set ? (*link)->marks | marks : (*link)->marks & ~marks);
-	recount(*link);
-	while (p.depth > 0)
-		recount(*p.links[--p.depth]);
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): at most DEPTH_MAX deep */
-uint32_t kith_ranked_unmarked(const struct kith_ranked *set, uint32_t rank, uint16_t mark)
-{
-	uint32_t before;
-
-	if (set == NULL || (set->common_marks & mark) != 0)
-		return kith_ranked_count(set);
-	before = kith_ranked_count(set->child[0]);
-	if (rank < before)
-		rank = kith_ranked_unmarked(set->child[0], rank, mark);
-	if (rank < before || (rank == before && (set->marks & mark) == 0))
-		return rank;
-	rank = rank > before ? rank - before - 1 : 0;
-	return before + 1 + kith_ranked_unmarked(set->child[1], rank, mark);
 }

@@ -11,11 +11,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { KITH_RANKED_NUMBER_MAX = INT32_MAX };
+
 struct kith_ranked {
 	struct kith_ranked *child[2];
-	uint32_t count;	       /* of this subtree */
-	uint16_t marks;	       /* bits for the user of the set; a new item has none */
-	uint16_t common_marks; /* those that all items of this subtree have */
+	uint32_t count; /* of this subtree */
+	/* These serve marks.h. A new item has the number 0. Each change within this subtree sets
+	 * the flag, which the set itself never clears. */
+	uint32_t number : 31, has_changed : 1;
 };
 
 /* Compares a key with an item, like strcmp(). */
@@ -34,9 +37,7 @@ uint32_t kith_ranked_below(struct kith_ranked *set, kith_ranked_order *order, co
 /* Returns the item that has `rank` items before it. The rank must be below the count. */
 struct kith_ranked *kith_ranked_at(struct kith_ranked *set, uint32_t rank);
 uint32_t kith_ranked_count(const struct kith_ranked *set);
-/* Sets or clears marks of the item at this rank. */
-void kith_ranked_mark(struct kith_ranked *set, uint32_t rank, uint16_t marks, bool is_set);
-/* Returns the first rank from `rank` on whose item lacks the mark, or the count. */
-uint32_t kith_ranked_unmarked(const struct kith_ranked *set, uint32_t rank, uint16_t mark);
+/* Sets `has_changed` from the root to the item with this key, which must exist. */
+void kith_ranked_touch(struct kith_ranked *set, kith_ranked_order *order, const void *key);
 
 #endif

@@ -2,22 +2,27 @@
 /*
  * directory/sieve.h: lets a repeated query skip the entries that did not match it before.
  *
- * A query owns one mark of the directory's sorted sets (ranked.h). Its walk marks each entry that
- * does not match, and any change of an entry or of its member removes all marks. A later walk thus
- * costs O(log n) for each entry that matches or has changed.
+ * Each query has its own marks (marks.h). Its walk marks each entry as skipped or kept, and any
+ * change of an entry or of its member removes the marks. A later walk thus costs O(log n) for each
+ * entry that matches or has changed.
  *
- * A sieve only saves time. A query that gets no mark visits every entry, with the same result.
+ * A sieve only saves time. A query that gets no slot visits every entry, with the same result.
+ * Each call that walks may pause (pause.h), also without a slot.
  */
 #ifndef KITH_DIRECTORY_SIEVE_H
 #define KITH_DIRECTORY_SIEVE_H
 
-#include "directory/ranked.h"
+#include "base/list.h"
+#include "directory/marks.h"
 
 #include <kith/kith.h>
 
 enum {
-	KITH_SIEVES_MAX = 15,	  /* the last mark belongs to aliases.c */
-	KITH_SIEVE_SPAN_MIN = 128 /* a shorter walk is not worth a mark */
+	/* No slot is added beyond this many bytes, plus so many for each entry of the directory. That
+	 * is room for 2,000 queries with small tallies. The slots in use may grow by half of it. */
+	KITH_SIEVES_BYTES = 2 << 20,
+	KITH_SIEVES_ENTRY_BYTES = 1024,
+	KITH_SIEVE_SPAN_MIN = 128 /* a shorter walk is not worth a slot */
 };
 
 struct kith_directory;
@@ -26,16 +31,23 @@ struct kith_offer;
 
 /* The state of one query between its walks. */
 struct kith_sieve_slot {
-	uint8_t *key; /* owned; NULL: the slot is free */
-	size_t key_len;
+	struct kith_ranked by_key;
+	struct kith_link by_use, with_tally;
+	struct kith_bytes key; /* follows this struct */
 	kith_us used_at;
-	uint32_t span;
+	struct kith_marks offers, members;
 	struct kith_ranked *tally; /* owned; see kith_sieve_tally() */
 	uint64_t tally_version;
+	size_t tally_bytes; /* when it last grew */
+	size_t bytes;	    /* its part of kith_sieves.bytes */
 };
 
 struct kith_sieves {
-	struct kith_sieve_slot slots[KITH_SIEVES_MAX];
+	struct kith_ranked *by_key; /* owned */
+	struct kith_link by_use;    /* the least recently used first */
+	struct kith_link with_tally;
+	struct kith_numbering offers, members; /* empty while there is no slot */
+	size_t bytes;
 	uint64_t last_version;
 	uint32_t span_min;
 };
@@ -47,11 +59,11 @@ struct kith_sieve {
 	 * member, the offer is NULL. */
 	bool (*keeps)(void *ctx, const struct kith_member *m, const struct kith_offer *o);
 	void *ctx;
-	struct kith_sieve_slot *slot; /* NULL: the query has no mark */
+	struct kith_sieve_slot *slot; /* NULL: the query has no marks */
 };
 
 /* Finds or assigns the slot. The key holds all that `keeps` depends on beside the entry. `span` is
- * the number of entries that the query would visit; a long walk can displace a short one. */
+ * the number of entries that the query would visit. */
 void kith_sieve_open(struct kith_sieve *s, struct kith_bytes key, uint32_t span, kith_us now);
 /* Returns the first rank from `rank` on whose offer may match, or `end`. The sieve may be NULL. */
 uint32_t kith_sieve_offer(const struct kith_sieve *s, uint32_t rank, uint32_t end);
@@ -64,6 +76,7 @@ KITH_MUST_USE bool kith_sieve_tally(const struct kith_sieve *s, struct kith_rank
 /* Frees the slot, because a lack of memory may have falsified the walk. */
 void kith_sieve_discard(struct kith_sieve *s);
 
+void kith_sieves_init(struct kith_sieves *all);
 /* For the directory: a listed offer has changed or is about to go. */
 void kith_sieves_forget(struct kith_directory *d, struct kith_listed_offer *e);
 /* Frees the slots that have long been unused; KITH_NEVER frees all. */

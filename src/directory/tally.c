@@ -92,6 +92,17 @@ void kith_tally_free(struct kith_ranked **tally, const struct kith_alloc *alloc)
 	}
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as two balanced trees */
+size_t kith_tally_bytes(struct kith_ranked *tally)
+{
+	size_t bytes = 0;
+
+	for (; tally != NULL; tally = tally->child[1])
+		bytes += sizeof(struct kith_tally_row) + row_of(tally)->text.len +
+			 kith_tally_bytes(row_of(tally)->tags) + kith_tally_bytes(tally->child[0]);
+	return bytes;
+}
+
 const struct kith_tally_row *kith_tally_at(struct kith_ranked *set, uint32_t rank)
 {
 	return row_of(kith_ranked_at(set, rank));

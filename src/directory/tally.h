@@ -26,6 +26,7 @@ KITH_MUST_USE int kith_tally_add(struct kith_ranked **tally, const struct kith_a
 bool kith_tally_remove(struct kith_ranked **tally, const struct kith_alloc *alloc,
 		       const struct kith_service *s);
 void kith_tally_free(struct kith_ranked **tally, const struct kith_alloc *alloc);
+size_t kith_tally_bytes(struct kith_ranked *tally);
 /* Returns a name of a tally, or a tag of a name. */
 const struct kith_tally_row *kith_tally_at(struct kith_ranked *set, uint32_t rank);
 

@@ -31,5 +31,7 @@ unit_tests += %D%/directory/test_directory_memo
 tests_unit_directory_test_directory_memo_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
 unit_tests += %D%/directory/test_directory_regions
 tests_unit_directory_test_directory_regions_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/directory/test_directory_sieve
+tests_unit_directory_test_directory_sieve_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
 endif
 endif

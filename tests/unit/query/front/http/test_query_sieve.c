@@ -20,7 +20,6 @@ enum { PEOPLE = 10, SEEDS = 3, STEPS = 500, ASKED = 6, TEXT_BYTES = 160 };
 
 static const char *const names[] = {"web", "web", "Web", "db", "db", "api"};
 static const char *const ids[] = {"a", "b", "c", "p2", "a:1"};
-/* There are more than sieves, so some queries get none. */
 static const char *const targets[] = {
 	"/v1/catalog/services",
 	"/v1/catalog/services?passing",

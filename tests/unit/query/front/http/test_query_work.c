@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* The work of an answer does not grow with the catalogue. Each walk over the directory goes through
- * kith_ranked_at(), so this program replaces that function with one that counts its calls. */
+ * kith_ranked_at() or takes steps (directory/pause.h), so this program counts both. */
 #include "directory/review.h"
 #include "query/state/members.h"
 #include "support/churn_world.h"
@@ -15,6 +15,7 @@ struct kith_ranked *uncounted_at(struct kith_ranked *set, uint32_t rank);
 
 enum { SMALL = 140, LARGE = 2 * SMALL, NAMES = 20, CHANGES = 4 };
 
+static struct churn_world small, large;
 static uint64_t visits;
 
 struct kith_ranked *kith_ranked_at(struct kith_ranked *set, uint32_t rank)
@@ -35,12 +36,11 @@ int __wrap_kith_node_members(const struct kith_node *n, uint32_t *cursor, struct
 
 static uint64_t read_visits(void)
 {
-	return visits;
+	return visits + small.directory.pause.steps + large.directory.pause.steps;
 }
 
 static void twice_the_catalogue_takes_the_same_work(void **state)
 {
-	static struct churn_world small, large;
 	uint32_t grown = 0;
 	size_t bytes;
 
