@@ -28,6 +28,8 @@ struct kith_accept {
 /* fd is a listening socket and stays the caller's. */
 void kith_accept_start(struct kith_accept *a, struct kith_host *host, int fd,
 		       kith_accept_f on_connected, void *ctx);
+/* Accepts the waiting clients without the loop. It logs nothing, and leaves a failure to the loop. */
+void kith_accept_now(struct kith_accept *a);
 void kith_accept_stop(struct kith_accept *a);
 
 #endif

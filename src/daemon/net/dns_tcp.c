@@ -294,6 +294,23 @@ static void on_event(struct ev_loop *loop, ev_io *io, int events)
 		read_some(c);
 }
 
+void kith_dns_tcp_serve(struct kith_dns_tcp *tcp)
+{
+	struct kith_link *link;
+
+	for (size_t i = 0; i < tcp->accept_count; i++)
+		kith_accept_now(&tcp->accepts[i]);
+	link = tcp->head.next;
+	/* on_event() frees a connection or moves it to the end of the list. */
+	for (size_t left = tcp->count; left > 0; left--) {
+		struct connection *c = KITH_CONTAINER(link, struct connection, link);
+
+		link = link->next;
+		if (ev_is_active(&c->io))
+			on_event(tcp->host->loop, &c->io, EV_READ);
+	}
+}
+
 static size_t connections_max(void)
 {
 	return kith_fds_of(KITH_FDS_DNS_TCP, CONNECTIONS_MAX);

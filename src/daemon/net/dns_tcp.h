@@ -22,5 +22,7 @@ struct kith_dns_tcp *kith_dns_tcp_new(struct kith_host *host, struct kith_dns *d
 void kith_dns_tcp_free(struct kith_dns_tcp **tcp);
 /* Repeats the queries that wait for a lookup. */
 void kith_dns_tcp_resume(struct kith_dns_tcp *tcp);
+/* Accepts, reads and writes what it can without the loop. */
+void kith_dns_tcp_serve(struct kith_dns_tcp *tcp);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/calls/watch.h"
 
+#include "directory/pause.h"
 #include "query/calls/services.h"
 
 bool kith_watch_has_news(const struct kith_watch *w)
@@ -40,6 +41,7 @@ static void write_row(struct kith_request *r, const struct kith_feed *f,
 	struct kith_member member;
 	struct kith_offer offer;
 
+	kith_pause_step(r->s->host.directory);
 	if (f->query.is_members) {
 		if (kith_node_member(r->s->host.node, &row->key.member, &member) != 0)
 			return;

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "directory/pause.h"
 #include "query/codec/when.h"
 
 #include <stdlib.h>
@@ -43,6 +44,7 @@ int kith_member_list_init(struct kith_member_list *list, const struct kith_app *
 	while (next_member(s, sieve, &cursor, &m)) {
 		void *refs = list->refs;
 
+		kith_pause_step(s->host.directory);
 		if (judge != NULL && !judge(ctx, &m))
 			continue;
 		if (!kith_mem_grow(list->alloc, &refs, &list->room, list->count + 1,

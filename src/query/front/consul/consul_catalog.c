@@ -3,6 +3,7 @@
 #include "query/front/consul/consul.h"
 #include "base/text.h"
 #include "directory/failover.h"
+#include "directory/pause.h"
 #include "query/codec/json.h"
 #include "query/front/consul/consul_ask.h"
 #include "query/front/consul/consul_route.h"
@@ -262,8 +263,10 @@ static void write_query(const struct kith_consul_ask *a, const struct kith_failo
 	kith_write_key_text(&w, "Service", used != NULL ? used->service : "");
 	kith_write_key_text(&w, "Entry", used != NULL ? kith_failover_text(used, text) : "");
 	kith_write_key_array(&w, "Nodes");
-	for (uint32_t i = 0; i < a->count; i++)
+	for (uint32_t i = 0; i < a->count; i++) {
+		kith_pause_step(a->d);
 		write_health(&w, a, &a->items[i]);
+	}
 	kith_write_end(&w);
 	kith_write_key_map(&w, "DNS");
 	kith_write_key_text(&w, "TTL", "");

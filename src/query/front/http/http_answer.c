@@ -2,6 +2,7 @@
 /* The functions of http.h with which a handler answers or waits. */
 #include "base/check.h"
 #include "base/text.h"
+#include "directory/pause.h"
 #include "query/codec/utf8.h"
 #include "query/front/http/http.h"
 #include "query/request/wait.h"
@@ -14,6 +15,22 @@ void kith_http_answer(struct kith_http_call *c, unsigned status, const char *typ
 	kith_buf_cut(&c->body, 0);
 	c->status = status;
 	c->type = type;
+}
+
+void kith_http_answer_like(struct kith_http_call *c, const struct kith_http_call *other)
+{
+	enum { PIECE_BYTES = 256 << 10 };
+	const struct kith_buf *body = &other->body;
+
+	kith_http_answer(c, other->status, other->type);
+	kith_buf_add(&c->headers, other->headers.p, other->headers.len);
+	(void)kith_buf_reserve(&c->body, body->len);
+	for (size_t at = 0; at < body->len; at += PIECE_BYTES) {
+		if (at > 0)
+			kith_pause_now(c->host->directory);
+		kith_buf_add(&c->body, body->p + at,
+			     body->len - at < PIECE_BYTES ? body->len - at : PIECE_BYTES);
+	}
 }
 
 void kith_http_say(struct kith_http_call *c, unsigned status, const char *text)
