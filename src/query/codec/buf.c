@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+enum { LARGE_BYTES = 4 << 20 };
+
 void kith_buf_init(struct kith_buf *b, const struct kith_alloc *alloc, size_t max)
 {
 	*b = (struct kith_buf){.max = max, .alloc = alloc};
@@ -28,6 +30,9 @@ bool kith_buf_reserve(struct kith_buf *b, size_t len)
 		return true;
 	if (room < 256)
 		room = 256;
+	/* realloc() may copy, which stalls kithd for a large answer. Untouched pages cost no memory. */
+	if (room >= LARGE_BYTES)
+		room = room < b->max / 16 ? 16 * room : b->max;
 	while (room - b->len < len)
 		room *= 2;
 	p = b->alloc->realloc(b->alloc->ctx, b->p, room);
