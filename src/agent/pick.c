@@ -3,9 +3,7 @@
 #include "agent/agent.h"
 #include "base/bytes.h"
 #include "base/mem.h"
-#include "base/rendezvous.h"
-#include "directory/external.h"
-#include "directory/grade.h"
+#include "directory/candidates.h"
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -116,17 +114,8 @@ static bool refresh(struct entry *e, struct kith_offer_range range)
 			   sizeof *e->all))
 		return false;
 	e->index = range.index;
-	e->count = 0;
 	kith_select_quietly(&selection);
-	for (uint32_t i = 0; i < range.count; i++) {
-		const struct kith_offer *o = kith_range_offer(&range, i);
-		const struct kith_mid owner = kith_instance_owner(&o->service);
-
-		if (kith_selects(&selection, o))
-			e->all[e->count++] = (struct kith_rendezvous_candidate){
-				kith_rendezvous_instance(&owner, o->service.id), i,
-				o->service.weight};
-	}
+	e->count = kith_candidates_list(&selection, e->all);
 	return true;
 }
 

@@ -74,14 +74,6 @@ static uint64_t cost_of(uint64_t draw, uint16_t weight)
 	return weight > 0 ? cost / weight : idle | cost;
 }
 
-uint64_t kith_rendezvous_cost(struct kith_bytes key, const struct kith_mid *owner, struct kith_bytes id,
-			      uint16_t weight)
-{
-	const uint64_t hash = kith_rendezvous_instance(owner, id);
-
-	return cost_of(end_draw(rough_draw(kith_rendezvous_key(key), hash)), weight);
-}
-
 /* -log2(u) is at least (1 - u) * 23 / 16, and minus_log2() only rounds up. That bound rules out all
  * but about ln(count) candidates without their logarithm. */
 uint32_t kith_rendezvous_pick(uint64_t key_hash, const struct kith_rendezvous_candidate *all,

@@ -4,7 +4,7 @@
  * ones agrees without a word: rendezvous hashing (Thaler and Ravishankar, 1998) with weights (Schindelhauer
  * and Schomaker, 2005). When an instance goes, its keys are shared out and no other key moves.
  *
- *	for each instance: kith_rendezvous_add(best, &count, most, kith_rendezvous_cost(...), place)
+ *	kith_rendezvous_pick(kith_rendezvous_key(key), candidates, count, best, most)
  *	-> best[0] has the key, best[1] takes over when it goes, ...
  *
  * Whole numbers throughout: the same answer on every machine.
@@ -21,15 +21,11 @@ struct kith_rendezvous {
 	uint32_t place;
 };
 
-/* What the key costs with the instance `id` of host `owner`: the least one has it. Of all keys an instance
- * has its weight's share; with weight 0 none, as long as there are others. */
-uint64_t kith_rendezvous_cost(struct kith_bytes key, const struct kith_mid *owner, struct kith_bytes id,
-			      uint16_t weight);
 /* Keeps the `most` cheapest ones in `best`, cheapest first; of equal ones that which came first. */
 void kith_rendezvous_add(struct kith_rendezvous *best, uint32_t *count, uint32_t most, uint64_t cost,
 			 uint32_t place);
 
-/* The same choice among instances that were hashed beforehand. */
+/* An instance has its weight's share of all keys; with weight 0 none, as long as there are others. */
 struct kith_rendezvous_candidate {
 	uint64_t hash; /* of kith_rendezvous_instance() */
 	uint32_t place;

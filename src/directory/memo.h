@@ -15,7 +15,7 @@
 /* The memos of one name take at most this many bytes, plus so many for each instance. */
 enum { KITH_MEMO_NAME_BYTES = 1024, KITH_MEMO_INSTANCE_BYTES = 128 };
 
-enum kith_memo_user { KITH_MEMO_DNS, KITH_MEMO_FAILOVER };
+enum kith_memo_user { KITH_MEMO_DNS, KITH_MEMO_FAILOVER, KITH_MEMO_PICK };
 
 /* The texts are compared without regard to case. */
 struct kith_memo_key {

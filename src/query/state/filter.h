@@ -46,6 +46,12 @@ KITH_MUST_USE int kith_filter_read(struct kith_expr *e, const struct kith_expr_f
 struct kith_bytes kith_filter_join(struct kith_value texts, char whole[KITH_EXPR_TEXT_MAX + 2]);
 /* Returns whether a query's name can match several services. The empty name matches all. */
 bool kith_filter_is_glob(struct kith_bytes name);
+enum { KITH_FILTER_KEY_SIZE = 2 * KITH_EXPR_TEXT_MAX };
+/* Returns the key under which the directory may keep the matches of a query, or no bytes if it must not.
+ * Keys differ in more than letter case. The filter may be NULL. */
+struct kith_bytes kith_filter_key(const struct kith_directory *d, struct kith_bytes name,
+				  const struct kith_expr *filter, struct kith_bytes filter_text,
+				  char out[KITH_FILTER_KEY_SIZE]);
 /* Opens the sieve of a query for instances or members, unless the filter reads values that change without a
  * change of the entry. The sieve must keep exactly the matches of the name and the filter. */
 void kith_filter_sieve(struct kith_sieve *sieve, struct kith_bytes name, const struct kith_expr *filter,

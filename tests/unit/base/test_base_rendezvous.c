@@ -17,6 +17,17 @@ static struct kith_bytes bytes_of(const char *text)
 	return (struct kith_bytes){(const uint8_t *)text, strlen(text)};
 }
 
+/* A pick among one instance skips nothing. */
+static uint64_t cost_of(struct kith_bytes key, const struct kith_mid *owner, struct kith_bytes id,
+			uint16_t weight)
+{
+	const struct kith_rendezvous_candidate only = {kith_rendezvous_instance(owner, id), 0, weight};
+	struct kith_rendezvous best;
+
+	assert_int_equal(kith_rendezvous_pick(kith_rendezvous_key(key), &only, 1, &best, 1), 1);
+	return best.cost;
+}
+
 /* Who has key number `key` when `gone` is not there; the next one in *second. */
 static uint32_t owner_of(int key, uint32_t gone, uint32_t *second)
 {
@@ -28,7 +39,7 @@ static uint32_t owner_of(int key, uint32_t gone, uint32_t *second)
 	for (uint32_t i = 0; i < INSTANCES; i++) {
 		const struct kith_mid owner = {{(uint8_t)i}};
 		const uint64_t cost =
-			kith_rendezvous_cost(bytes_of(text), &owner, bytes_of("web"), weights[i]);
+			cost_of(bytes_of(text), &owner, bytes_of("web"), weights[i]);
 
 		if (i != gone)
 			kith_rendezvous_add(best, &count, 2, cost, i);
@@ -69,9 +80,9 @@ static void costs_are_the_same_everywhere(void **state)
 	const struct kith_mid owner = {{1, 2, 3}};
 
 	(void)state;
-	assert_int_equal(kith_rendezvous_cost(bytes_of("a"), &owner, bytes_of("web"), 1), 6809836701351936);
-	assert_int_equal(kith_rendezvous_cost(bytes_of("a"), &owner, bytes_of("web"), 3), 2269945567117312);
-	assert_int_equal(kith_rendezvous_cost(bytes_of(""), &owner, bytes_of(""), 0),
+	assert_int_equal(cost_of(bytes_of("a"), &owner, bytes_of("web"), 1), 6809836701351936);
+	assert_int_equal(cost_of(bytes_of("a"), &owner, bytes_of("web"), 3), 2269945567117312);
+	assert_int_equal(cost_of(bytes_of(""), &owner, bytes_of(""), 0),
 			 ((uint64_t)1 << 63) + 2834125368066048);
 }
 
@@ -114,7 +125,7 @@ static void the_quick_pick_equals_the_plain_one(void **state)
 			all[i] = (struct kith_rendezvous_candidate){kith_rendezvous_instance(&owner, key),
 								    i, weight};
 			kith_rendezvous_add(plain, &found, most,
-					    kith_rendezvous_cost(key, &owner, key, weight), i);
+					    cost_of(key, &owner, key, weight), i);
 		}
 		assert_int_equal(kith_rendezvous_pick(kith_rendezvous_key(key), all, count, quick, most),
 				 found);
