@@ -6,6 +6,9 @@ Each member has ten instances. A cell shows the longest turn and the sum of all 
 time. The run fails if a row with a goal grows over 15 times for ten times the size. The goals themselves
 are for 10,000 members on a 2 GHz Xeon, so missing one only marks its row. Needs cc, nft and
 `make tests/support/crowd`.
+
+--requests measures other rows among 10,000 members: one change under many blocking filters, a pick, and
+the longest time for which a long request keeps kithd from reading DNS queries.
 """
 
 import argparse
@@ -17,6 +20,7 @@ import tempfile
 import time
 from typing import Callable, Iterator
 
+import stalls_requests
 from measure import LIBS, await_true, cpu_s, enter_namespace
 from stalls_cluster import FAILED, RESTARTING, Cluster, resolves, unreachable
 
@@ -167,12 +171,20 @@ def main() -> None:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--beside", type=pathlib.Path, metavar="KITHD",
                         help="also measure this kithd, which is installed or in the .libs of its build")
-    parser.add_argument("--scene", action="append", choices=SCENES, help="run only this scene; repeatable")
+    scenes = parser.add_mutually_exclusive_group()
+    scenes.add_argument("--scene", action="append", choices=SCENES, help="run only this scene; repeatable")
+    scenes.add_argument("--requests", nargs="*", choices=stalls_requests.SCENES,
+                        help="measure requests instead: all kinds, or the named ones")
     options = parser.parse_args()
     if options.beside and not options.beside.is_file():
         parser.error(f"--beside: {options.beside} is not a file")
     enter_namespace()
     builds = {"this": LIBS / "kithd"} | ({"other": options.beside.resolve()} if options.beside else {})
+    if options.requests is not None:
+        with tempfile.TemporaryDirectory(prefix="kith-stalls.") as home, contextlib.ExitStack() as stack:
+            stalls_requests.report(Cluster(stack, pathlib.Path(home), SIZES[-1]), builds,
+                                   options.requests or list(stalls_requests.SCENES))
+        return
     table: dict[tuple[str, int], list[Cost]] = {}
     for members in SIZES:
         with tempfile.TemporaryDirectory(prefix="kith-stalls.") as home, contextlib.ExitStack() as stack:

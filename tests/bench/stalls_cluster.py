@@ -72,11 +72,11 @@ class Cluster:
         self.directory, self.members, self.revoked = directory, members, 0
         self.host = Kithd(directory, "h", "127.0.0.1")
         self.authority = init_cluster(directory, [self.host])
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", directory / "meter.so", HERE / "turn_meter.c"],
-                       check=True)
+        subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", directory / "meter.so",
+                        HERE / "turn_meter.c"], check=True)
         with (directory / "turns").open("w+b") as file:
-            file.truncate(16)
-            self.turns = mmap.mmap(file.fileno(), 16)
+            file.truncate(24)
+            self.turns = mmap.mmap(file.fileno(), 24)
         self.make_pool()
         self.delegations = b"".join(map(framed, entries_of(self.host.state / "kept")))
         self.start_crowd(stack)
@@ -149,8 +149,8 @@ class Cluster:
         for path in self.host.state.glob("history*"):
             path.unlink()
         command = ["env", f"LD_PRELOAD={self.directory}/meter.so", f"TURNS={self.directory}/turns",
-                   f"LD_LIBRARY_PATH={kithd.parent}", str(kithd)]
-        self.turns[:] = bytes(16)
+                   f"DNS_PORT={DNS_PORT}", f"LD_LIBRARY_PATH={kithd.parent}", str(kithd)]
+        self.turns[:] = bytes(24)
         with self.host.start(f"[dns]\nlisten = 127.0.0.1:{DNS_PORT}\n", command) as daemon:
             try:
                 await_true(lambda: bool(daemon.poll()) or resolves(f"m{self.members}.node"), "kithd", 0.02)
@@ -164,17 +164,28 @@ class Cluster:
         """Returns the longest turn and the sum of all turns since the last call, in ms."""
         for _ in range(3):  # an answer leaves before its turn ends
             resolves("h.node")
-        longest_ms, total_ms = struct.unpack("dd", self.turns)
-        self.turns[:] = bytes(16)
+        longest_ms, total_ms = struct.unpack_from("dd", self.turns)
+        self.turns[:16] = bytes(16)
         return longest_ms, total_ms
+
+    def read_dns_wait_ms(self) -> float:
+        """Returns the longest time since the last call in which kithd did not look for DNS queries."""
+        self.read_turns()
+        wait_ms: float = struct.unpack_from("d", self.turns, 16)[0]
+        self.turns[16:] = bytes(8)
+        return wait_ms
 
     def get(self, path: str) -> Any:
         return json.load(self.request(path))
 
-    def request(self, path: str) -> http.client.HTTPResponse:
+    def connect(self) -> http.client.HTTPConnection:
         connection = http.client.HTTPConnection("localhost")
         connection.sock = socket.socket(socket.AF_UNIX)
         connection.sock.connect(str(self.host.http_socket))
+        return connection
+
+    def request(self, path: str) -> http.client.HTTPResponse:
+        connection = self.connect()
         connection.request("GET", path, headers={"Connection": "close"})
         response = connection.getresponse()
         if response.status != 200:
