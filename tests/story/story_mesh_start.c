@@ -285,6 +285,29 @@ static void a_restarting_member_has_no_path_at_a_new_address(void **state)
 	cluster_free(&c);
 }
 
+/* Each first greeting is an introduction of 1,200 bytes, and ten of those make a batch. */
+static void a_newcomer_spreads_its_greetings(void **state)
+{
+	struct cluster *c = mesh_new(1, 40, 1);
+	const uint32_t laptop = c->count - 1;
+	uint64_t most = 0;
+
+	(void)state;
+	for (uint32_t i = 0; i < laptop; i++)
+		mesh_start(c, i);
+	cluster_run(c, 10 * S);
+	mesh_start(c, laptop);
+	for (int step = 0; step < 40; step++) {
+		const uint64_t before = c->net.hosts[laptop].udp_bytes_sent;
+
+		cluster_run(c, 50 * MS);
+		if (c->net.hosts[laptop].udp_bytes_sent - before > most)
+			most = c->net.hosts[laptop].udp_bytes_sent - before;
+	}
+	assert_in_range(most, 10 * KITH_DATAGRAM_MAX, 15 * KITH_DATAGRAM_MAX);
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -300,6 +323,7 @@ int main(void)
 		cmocka_unit_test(a_path_that_closes_after_a_restart_stays_closed),
 		cmocka_unit_test(a_restart_keeps_the_leading_address_of_a_restarting_member),
 		cmocka_unit_test(a_restarting_member_has_no_path_at_a_new_address),
+		cmocka_unit_test(a_newcomer_spreads_its_greetings),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -45,6 +45,18 @@ static void hubs_probe_no_branch_that_keeps_its_own_period(void **state)
 	}
 }
 
+static void an_early_ping_makes_the_next_one_no_more_urgent(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, 8);
+
+	(void)state;
+	for (int turn = 0; turn < 5; turn++) {
+		mesh_probe(c, ANN, HUB);
+		assert_int_equal(watch_rounds_in(c, 10 * S), 0);
+	}
+	cluster_free(&c);
+}
+
 static void a_slow_branch_gets_little_more_than_keepalives(void **state)
 {
 	struct cluster *c = with_period(mesh_new(HUBS, 0, MANY), HUBS, 30 * S);
@@ -460,6 +472,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(hubs_probe_no_branch_that_keeps_its_own_period),
+		cmocka_unit_test(an_early_ping_makes_the_next_one_no_more_urgent),
 		cmocka_unit_test(a_slow_branch_gets_little_more_than_keepalives),
 		cmocka_unit_test(a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good),
 		cmocka_unit_test(a_hub_misses_a_dead_branch_within_a_period),

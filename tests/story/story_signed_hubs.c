@@ -121,6 +121,29 @@ static void an_advertised_address_hides_no_hub(void **state)
 	cluster_free(&c);
 }
 
+/* Its NAT changes the source port, so only a stream proves the new hub. The first dials fail, and
+ * only eight members of a cluster take part in each sweep of the seeds. */
+static void a_member_that_may_be_a_hub_is_dialled_until_it_answers(void **state)
+{
+	struct cluster *c = mesh_new(1, 30, 0);
+
+	(void)state;
+	mesh_place(c, NEW, NEW);
+	c->net.hosts[NEW].is_forwarded = true;
+	cluster_sign_hubs(c, 1u << OLD);
+	mesh_settle(c);
+	for (uint32_t i = SERVER; i < c->count; i++)
+		cluster_stall(c, i, NEW);
+	publish(c, 1u << OLD | 1u << NEW, OLD);
+	cluster_run(c, 60 * S);
+	assert_false(kith_mesh_is_hub(cluster_node(c, SERVER), mesh_peer(c, SERVER, NEW)));
+	cluster_heal(c);
+	cluster_run(c, 15 * S);
+	for (uint32_t i = SERVER; i < c->count; i++)
+		assert_true(kith_mesh_is_hub(cluster_node(c, i), mesh_peer(c, i, NEW)));
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -129,6 +152,7 @@ int main(void)
 		cmocka_unit_test(a_hub_is_proven_at_each_address_anew),
 		cmocka_unit_test(an_advertised_address_makes_no_hub),
 		cmocka_unit_test(an_advertised_address_hides_no_hub),
+		cmocka_unit_test(a_member_that_may_be_a_hub_is_dialled_until_it_answers),
 	};
 
 	return story_run(tests);
