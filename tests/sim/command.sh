@@ -39,6 +39,23 @@ check "a number is a number" exits 2 "$sim" run --seed 1x x.scn
 check "and is said to be expected" says 'a whole number'
 check "a file that is not there" exits 2 "$sim" run "$tmp/none.scn"
 
+cat >"$tmp/star.scn" <<'SCN'
+hosts 6
+mesh partial
+nat n01-n05 sites-of 1 forget 30s
+start all
+join all through n00
+run 20s
+power-off n05
+wait n05 failed within 20s
+remains down n05
+remains cut n05
+SCN
+check "a partial mesh runs with a trace" exits 0 "$sim" run --clear --trace "$tmp/star.scn"
+for decision in 'link n01 .*: inbound' 'role: hub' 'role: branch' 'vote n05 .*: agreed'; do
+	check "the trace has mesh.$decision" grep -q "mesh\.$decision" "$tmp/out"
+done
+
 cat >"$tmp/bad.scn" <<'SCN'
 hosts 3
 seed many

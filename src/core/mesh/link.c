@@ -3,6 +3,7 @@
 #include "core/mesh/state.h"
 
 #include "core/members/silence.h"
+#include "core/members/trace.h"
 
 /* Returns the state after an event. An event that is not listed for a state changes nothing. */
 static enum kith_link_state next_state(enum kith_link_state state, enum kith_link_event event)
@@ -51,6 +52,11 @@ void kith_mesh_init_link(struct kith_node *n, const struct kith_peer *p)
 
 void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_link_event event)
 {
+	static const char names[][9] = {
+		[KITH_LINK_RELAYED] = "relayed",   [KITH_LINK_LAPSED] = "lapsed",
+		[KITH_LINK_GREETING] = "greeting", [KITH_LINK_HEARD] = "heard",
+		[KITH_LINK_INBOUND] = "inbound",   [KITH_LINK_DIRECT] = "direct",
+		[KITH_LINK_UNPROVEN] = "unproven"};
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
 	const enum kith_link_state to = next_state(l->state, event);
 	const enum kith_kept_path was = kith_mesh_kept_path(n, p);
@@ -65,8 +71,10 @@ void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_l
 		kith_peer_at(n, p->slot)->is_kept = false;
 	if (to < KITH_LINK_HEARD)
 		l->source.family = 0;
-	if (p->record != NULL)
-		kith_peer_changed(n, p);
+	if (p->record == NULL)
+		return;
+	kith_trace(n, "mesh.link", p, names[to]);
+	kith_peer_changed(n, p);
 }
 
 /* In a full mesh, and to the local node, every link is direct. */
