@@ -121,7 +121,9 @@ static void a_hub_that_has_lost_its_seed_address_keeps_its_role(void **state)
 	assert_false(kith_node_is_hub(n, NULL));
 	assert_true(kith_mesh_self_was_hub(n));
 	cluster_reconnect(c, HUB);
-	cluster_run(c, 60 * S);
+	cluster_run(c, 30 * S);
+	cluster_join(c, HUB, OTHER_HUB); /* the views agree, so a sync would come only by chance */
+	cluster_run(c, S);
 	assert_false(kith_mesh_self_was_hub(n));
 	cluster_free(&c);
 }

@@ -2,6 +2,8 @@
 /* The purpose of each rule in core/mesh/watch.c and votes.c. */
 #include "story/mesh.h"
 
+#include "sim/world/user_events.h"
+
 enum { HUB, HUBS = 3, ANN = HUBS, BOB, MANY = 20 };
 
 static uint64_t rounds_of(struct cluster *c, uint32_t first, uint32_t end,
@@ -65,6 +67,92 @@ static void a_slow_branch_gets_little_more_than_keepalives(void **state)
 	cluster_run(c, 90 * S);
 	assert_in_range(watch_rounds_in(c, 90 * S), 1, MANY * HUBS * 90 / 15);
 	cluster_free(&c);
+}
+
+/* Returns whether the first hub probes the last host in its turn, and frees the cluster. */
+static bool has_turn(struct cluster *c)
+{
+	struct kith_peer *last = mesh_peer(c, HUB, c->count - 1);
+	const bool result = kith_mesh_probe_target(cluster_node(c, HUB), last) == last;
+
+	cluster_free(&c);
+	return result;
+}
+
+static void only_a_lone_hub_has_turns_for_a_quick_branch_behind_nat(void **state)
+{
+	struct cluster *c = mesh_new(HUBS, 8, 0);
+
+	(void)state;
+	for (uint32_t i = HUBS; i < c->count; i++)
+		topology_place(&c->net, i, i, 0);
+	assert_true(has_turn(mesh_settle(c)));
+	assert_true(has_turn(mesh_running(1, 0, 8)));
+	assert_false(has_turn(mesh_running(HUBS, 0, 8)));
+	c = with_period(mesh_new(HUBS, 0, 8), HUBS, 4 * S);
+	cluster_run(c, 40 * S);
+	assert_true(has_turn(c));
+}
+
+static void a_hub_measures_the_round_trip_to_each_branch(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, MANY);
+
+	(void)state;
+	cluster_run(c, MANY * S);
+	for (uint32_t i = ANN; i < c->count; i++)
+		assert_in_range(kith_talk_of(cluster_node(c, HUB), mesh_peer(c, HUB, i))->rtt_us,
+				ONE_WAY, 3 * ONE_WAY);
+	cluster_free(&c);
+}
+
+/* The event reaches nobody while the branch still announces it. */
+static void a_hub_fetches_the_events_of_a_branch_that_it_does_not_probe(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, 8);
+
+	(void)state;
+	mesh_wait_sent(c, ANN, cluster_addr(c, HUB), 4 * S);
+	cluster_run(c, AT_ONCE);
+	cluster_mute(c, ANN, true);
+	assert_int_equal(user_events_send(c, ANN, "e", 20), 0);
+	cluster_run(c, 700 * MS);
+	cluster_mute(c, ANN, false);
+	cluster_run(c, 4 * S);
+	assert_int_equal(user_events_read(c, HUB, ANN, "e").count, 1);
+	cluster_free(&c);
+}
+
+static void a_branch_pings_only_the_failed_members_that_it_has_reached(void **state)
+{
+	struct cluster *c = mesh_running(1, 1, 8);
+
+	(void)state;
+	cluster_cut(c, ANN, 1);
+	mesh_wait_reach(c, ANN, 1, KITH_REACH_RELAYED, 30 * S);
+	cluster_power_off(c, 1);
+	cluster_power_off(c, BOB);
+	cluster_run(c, 30 * S);
+	assert_int_equal(mesh_sent(c, ANN, cluster_addr(c, BOB), 30 * S), 0);
+	assert_int_not_equal(mesh_sent(c, ANN, cluster_addr(c, 1), 30 * S), 0);
+	cluster_free(&c);
+}
+
+static void a_branch_greets_less_often_the_longer_a_path_is_closed(void **state)
+{
+	(void)state;
+	for (kith_us closed_us = 20 * S; closed_us <= 2000 * S; closed_us *= 100) {
+		struct cluster *c = mesh_new(1, 1, 2);
+
+		cluster_cut(c, 1, 2);
+		mesh_settle(c);
+		cluster_run(c, closed_us);
+		if (closed_us > 100 * S)
+			assert_in_range(mesh_sent(c, 2, cluster_addr(c, 1), 640 * S), 5, 12);
+		cluster_heal(c);
+		mesh_wait_reach(c, 2, 1, KITH_REACH_DIRECT, closed_us > 100 * S ? 129 * S : 11 * S);
+		cluster_free(&c);
+	}
 }
 
 static void a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good(void **state)
@@ -474,6 +562,11 @@ int main(void)
 		cmocka_unit_test(hubs_probe_no_branch_that_keeps_its_own_period),
 		cmocka_unit_test(an_early_ping_makes_the_next_one_no_more_urgent),
 		cmocka_unit_test(a_slow_branch_gets_little_more_than_keepalives),
+		cmocka_unit_test(only_a_lone_hub_has_turns_for_a_quick_branch_behind_nat),
+		cmocka_unit_test(a_hub_measures_the_round_trip_to_each_branch),
+		cmocka_unit_test(a_hub_fetches_the_events_of_a_branch_that_it_does_not_probe),
+		cmocka_unit_test(a_branch_pings_only_the_failed_members_that_it_has_reached),
+		cmocka_unit_test(a_branch_greets_less_often_the_longer_a_path_is_closed),
 		cmocka_unit_test(a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good),
 		cmocka_unit_test(a_hub_misses_a_dead_branch_within_a_period),
 		cmocka_unit_test(a_hub_expects_a_ping_from_a_branch_that_has_returned),

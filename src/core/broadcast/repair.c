@@ -40,15 +40,30 @@ static uint32_t digest_sum(const struct kith_broadcasts *b)
 	return sum;
 }
 
+uint32_t kith_repair_digest(const struct kith_node *n)
+{
+	return n->broadcasts != NULL ? digest_sum(n->broadcasts) : 0;
+}
+
 void kith_repair_add_digest(struct kith_node *n, struct kith_packet *pk)
 {
-	const uint32_t sum = n->broadcasts != NULL ? digest_sum(n->broadcasts) : 0;
+	const uint32_t sum = kith_repair_digest(n);
 	uint8_t bytes[SUM_LEN];
 
 	if (sum == 0)
 		return;
 	kith_put_u32(bytes, sum);
 	kith_packet_add(pk, &(struct kith_msg){.kind = KITH_MSG_DIGEST, .blob = {bytes, SUM_LEN}});
+}
+
+void kith_repair_show_digest(struct kith_node *n, struct kith_peer *to)
+{
+	struct kith_packet pk;
+
+	if (!kith_packet_begin(n, &pk, to))
+		return;
+	kith_repair_add_digest(n, &pk);
+	kith_packet_send(n, &pk);
 }
 
 /* Asks for the heads of the ranges that differ. */
@@ -95,14 +110,8 @@ void kith_repair_on_announce(struct kith_node *n, void *owner)
 	struct kith_peer *to[ANNOUNCE_FANOUT];
 	const uint32_t count = kith_zone_pick(n, to, ANNOUNCE_FANOUT, NULL);
 
-	for (uint32_t i = 0; i < count; i++) {
-		struct kith_packet pk;
-
-		if (!kith_packet_begin(n, &pk, to[i]))
-			continue;
-		kith_repair_add_digest(n, &pk);
-		kith_packet_send(n, &pk);
-	}
+	for (uint32_t i = 0; i < count; i++)
+		kith_repair_show_digest(n, to[i]);
 	if (--b->announcements > 0)
 		kith_timer_set(n, &b->announce, n->now + ANNOUNCE_GAP);
 	survey_far_source(n);

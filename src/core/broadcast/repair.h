@@ -14,8 +14,12 @@
 enum { KITH_EVENT_HEAD_LEN = 24 }; /* origin, epoch, seq */
 
 void kith_repair_write_head(uint8_t *out, const struct kith_event_log *log, uint32_t seq);
+/* Returns the event digest, which is 0 if this node advertises no log. */
+uint32_t kith_repair_digest(const struct kith_node *n);
 /* Adds the event digest to a packet, if this node advertises any log. */
 void kith_repair_add_digest(struct kith_node *n, struct kith_packet *pk);
+/* Sends that digest in a packet of its own. */
+void kith_repair_show_digest(struct kith_node *n, struct kith_peer *to);
 /* Sends the digest to random members for a short while, after new events. */
 void kith_repair_announce(struct kith_node *n);
 /* Notes that `from` has the log up to `seq`, and fetches the missing part. */

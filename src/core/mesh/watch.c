@@ -7,6 +7,7 @@
 #include "core/mesh/state.h"
 
 #include "core/members/evidence.h"
+#include "core/members/talk.h"
 #include "core/members/zone.h"
 #include "core/trust/self.h"
 
@@ -27,9 +28,37 @@ static struct kith_peer *find_unheard(const struct kith_node *n)
 	return NULL;
 }
 
+/* Returns the time in which a branch with the hub's own period pings all hubs. */
+static kith_us hub_cycle_us(const struct kith_node *n)
+{
+	return (n->mesh->hubs + 1) * n->timing.period;
+}
+
+/* Returns whether this hub would learn nothing from a regular probe of p. Probes find the death of
+ * a slow branch earlier than its pings do, and test the path to a member that answers can name.
+ * A lone hub needs the acks, which show it the clocks of others and restore its local health. */
+static bool is_watched_closely(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+	return n->mesh->hubs > 0 && l->ping_due_at != KITH_NEVER &&
+	       kith_mesh_reach(n, p) == KITH_REACH_INBOUND && l->has_rhythm &&
+	       l->ping_gap_us < hub_cycle_us(n) + n->timing.period / 2;
+}
+
+/* Without a round trip, a hub would time out too early on a distant branch. */
+static bool is_measured(const struct kith_node *n, const struct kith_peer *p)
+{
+	const struct kith_talk *talk = kith_talk_of(n, p);
+
+	return talk != NULL && talk->rtt_us >= 0;
+}
+
 /* A further ping to a hub would disturb the rhythm that the hub expects. */
 static bool has_own_turn(const struct kith_node *n, const struct kith_peer *p)
 {
+	if (n->mesh->is_hub)
+		return is_watched_closely(n, p) && is_measured(n, p);
 	return n->mesh->is_branch && kith_mesh_can_relay(n, p);
 }
 
@@ -75,6 +104,12 @@ struct kith_peer *kith_mesh_probe_target(struct kith_node *n, struct kith_peer *
 	if (has_own_turn(n, p) || (kith_mesh_leaves_to_hubs(n, p) && !is_relayed_turn(n->mesh)))
 		return next_neighbour(n);
 	return p;
+}
+
+/* The hubs report the return of a member that no direct ping has ever reached. */
+bool kith_mesh_pings_failed(const struct kith_node *n, const struct kith_peer *p)
+{
+	return !kith_mesh_leaves_to_hubs(n, p) || kith_mesh_has_reached(n, p);
 }
 
 /* --- at a branch ----------------------------------------------------------------------------- */
@@ -135,7 +170,7 @@ struct kith_peer *kith_mesh_next_hub(struct kith_node *n)
  * have had their turn. Another hub needs no watching, because the branches ping it. */
 void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
 {
-	const kith_us least_us = (n->mesh->hubs + 1) * n->timing.period;
+	const kith_us least_us = hub_cycle_us(n);
 	struct kith_mesh_link *l;
 
 	if (!n->mesh->is_hub || kith_mesh_is_hub(n, p))
