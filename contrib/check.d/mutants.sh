@@ -123,5 +123,6 @@ plant "any authority may replace a certificate" src/core/trust/replace.c \
 plant "verdict digests are not compared" src/core/detector/verdicts.c \
 	's/if (digest == local || /if (digest == local || local == 0 || /'
 . "$top_srcdir/contrib/check.d/mutants.mesh"
+. "$top_srcdir/contrib/check.d/mutants.metered"
 . "$top_srcdir/contrib/check.d/mutants.nat"
 done_testing

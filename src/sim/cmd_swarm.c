@@ -20,6 +20,7 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"log", NULL, "print each plan, fault and result"},
 	{"trace", NULL, "also print every decision of every node"},
 	{"partial", NULL, "run a partial mesh, with stars and NAT"},
+	{"metered", NULL, "with --partial or --convert: some sites and hosts are metered"},
 	{"convert", NULL, "convert the full mesh during the faults; with --partial, before them"},
 	{"same-key", NULL, "leave out the rotations of the cluster key"},
 	{"one-link", NULL, "leave out the offices with links of their own, and the steady churn"},
@@ -44,12 +45,14 @@ struct order {
 	bool tells;
 	struct look look;
 	bool is_clear, keeps_key, has_one_link, is_only_life, lacks_readiness, is_partial, converts;
+	bool has_metered;
 };
 
 static bool read_order(const struct sim_args *a, struct order *o)
 {
 	o->is_clear = sim_args_has(a, "clear");
 	o->is_partial = sim_args_has(a, "partial");
+	o->has_metered = sim_args_has(a, "metered");
 	o->converts = sim_args_has(a, "convert");
 	o->keeps_key = sim_args_has(a, "same-key");
 	o->has_one_link = sim_args_has(a, "one-link");
@@ -79,6 +82,8 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 				o->seconds);
 	if (o->is_partial)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --partial");
+	if (o->has_metered)
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --metered");
 	if (o->converts)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --convert");
 	if (o->keeps_key)
@@ -97,6 +102,7 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	plan.is_converted = o->is_partial && o->converts;
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
+	plan.has_metered = o->has_metered;
 	plan.has_readiness = !o->lacks_readiness;
 	if (o->tells && !o->is_only_life) {
 		swarm_plan_text(&plan, text);
@@ -109,7 +115,7 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	snprintf(replay + len, sizeof(replay) - (size_t)len, " --life");
 	life_look.pcap = o->is_only_life ? o->look.pcap : NULL; /* its time begins anew */
 	if (!o->lacks_readiness)
-		swarm_life_run(seed, o->is_partial, o->tells, &life_look, replay, result);
+		swarm_life_run(&plan, o->tells, &life_look, replay, result);
 	if (o->tells)
 		printf("seed %" PRIu64 ": passed; converged %.3f s after the faults; hash %016" PRIx64 "\n",
 		       seed,

@@ -60,7 +60,8 @@
 	X(SENDER, sender, 41, "B", "the certificate of the origin of the user events that follow") \
 	X(NO_TCP, no_tcp, 42, "", "the sender of the ack cannot connect to the receiver") \
 	X(KEYS, keys, 43, "B*", "an announcement, and its cluster keys: key[32] ...") \
-	X(FOUND, found, 44, "nBf", "the port and the IP address at which I have dialled you")
+	X(FOUND, found, 44, "nBf", "the port and the IP address at which I have dialled you") \
+	X(BEAT, beat, 45, "k", "a digest of my records, verdicts and events; 0 wakes a metered branch")
 /* Kind 11 stays unassigned: the test vectors use it as an unknown kind. */
 enum kith_msg_kind {
 #define X(upper, lower, number, fields, help) KITH_MSG_##upper = number,
@@ -81,6 +82,7 @@ enum {
 	KITH_HELLO_CALL_BACK = 1 << 8  /* the responder shall dial the caller after the sync */
 };
 enum { KITH_PROTOCOL_CALL_BACK = 5 }; /* the first with that flag, and with `found` */
+enum { KITH_PROTOCOL_BEATS = 5 };     /* the first with `beat` */
 /* Flag of `found`: the sender answers KITH_HELLO_CALL_BACK. */
 enum { KITH_FOUND_CALL_BACK = 1 << 0 };
 /* Flag of `idle`. */

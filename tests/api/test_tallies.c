@@ -46,7 +46,7 @@ static void a_new_node_lists_every_label_kind_by_kind(void **state)
 		[KITH_TALLY_ROUNDS] =
 			("closed refusal final observer heard gone hint suspect successor watch "
 			 "zone used unreported port relied return direct silent path digest "
-			 "period "),
+			 "beat period "),
 		[KITH_TALLY_BYTES] = "probe relay data vital ",
 		[KITH_TALLY_DEFERRED] = "probe relay data ",
 		[KITH_TALLY_BUDGET] = "a ",

@@ -11,7 +11,7 @@ refuted=''
 actions='hosts seed profile addresses limits zone weather zone-weather path-weather link boot start join crash
 	power-off restart keep leave announce forget authority admit share vouch revoke retire tag offer withdraw
 	event disk clock drift pause resume proxy cpu move clog cut-off reconnect deafen mute cut cut-one-way
-	mesh convert star nat forward firewall cut-udp stall mend partition heal insider run mark allow'
+	mesh convert star nat forward metered firewall cut-udp stall mend partition heal insider run mark allow'
 
 # play 'STATEMENT; ...': runs a scenario of three hosts, which may end with some of them down.
 play() { echo "remains down all; $1" | tr ';' '\n' | "$sim" run --clear - 2>&1; }

@@ -254,6 +254,10 @@ check "and a death is known as soon" holds 'rows[0]["death_s"] < 12 and rows[0][
 run laptops --clear --hosts 150 --runs 1 --loss 0% --json
 check "laptops beside 100 servers have no false failure" exits 0
 check "and send little" holds 'rows[0]["branch_B_per_s"] < 250'
+run line --clear --hosts 12 --runs 1 --loss 0% --json
+check "no fault fails a running metered branch" exits 0
+check "an idle one uses at most 75 MB a month, and one without the setting 550" holds \
+	'max(r.get("month_MB", 0) for r in rows if r["setting"] == "metered") <= 75 and rows[0]["month_MB"] <= 550'
 run hubs --clear --hosts 34 --runs 1 --json
 check "a change of both hubs fails nobody, with 5 % loss too" exits 0
 check "the former hubs may soon stop" holds 'all(r["confirmed_s"] < 15 for r in rows)'

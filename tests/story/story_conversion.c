@@ -357,6 +357,22 @@ static void a_hub_pushes_news_to_the_branches_of_a_far_group(void **state)
 	cluster_free(&c);
 }
 
+static void a_hub_pushes_news_to_the_metered_branches_of_a_far_group(void **state)
+{
+	struct cluster *c = converted_zones();
+
+	(void)state;
+	for (uint32_t i = SERVER; i <= LAST; i++)
+		if (i != FAR_HUB) {
+			topology_place(&c->net, i, i < ZONE ? SERVER : i, 0);
+			cluster_meter(c, i, true);
+		}
+	mesh_settle(c);
+	cluster_run(c, 20 * S);
+	assert_true(are_branches_served(c, NULL));
+	cluster_free(&c);
+}
+
 static void the_news_of_a_hub_reaches_its_whole_group_at_once(void **state)
 {
 	struct cluster *c = mesh_settle(converted_zones());
@@ -409,6 +425,7 @@ int main(void)
 		cmocka_unit_test(one_laptop_leaves_its_zone_a_group),
 		cmocka_unit_test(a_hub_pushes_no_news_to_the_servers_of_a_far_group),
 		cmocka_unit_test(a_hub_pushes_news_to_the_branches_of_a_far_group),
+		cmocka_unit_test(a_hub_pushes_news_to_the_metered_branches_of_a_far_group),
 		cmocka_unit_test(the_news_of_a_hub_reaches_its_whole_group_at_once),
 		cmocka_unit_test(an_office_brings_its_keys_to_a_hub_of_another_zone),
 	};

@@ -23,6 +23,8 @@ struct kith_period_list {
 struct kith_period {
 	struct kith_timer timer;
 	struct kith_timer watch;  /* core/detector/watch.h */
+	struct kith_timer beat;   /* core/detector/beat.h */
+	uint32_t notified_digest; /* the last that this hub sent to its metered branches */
 	struct kith_period_list near, far;
 	uint32_t turn;            /* counts periods: whose turn it is */
 	uint32_t slot;            /* the same, by the wall clock (core/detector/schedule.h) */

@@ -57,6 +57,7 @@ enum kith_round_need {
 	X(SILENT, "silent", PING, ROUND, NOTHING)                                                  \
 	X(PATH, "path", PING, ROUND, BUDGET)                                                       \
 	X(DIGEST, "digest", PING, ROUND, BUDGET)                                                   \
+	X(BEAT, "beat", PERIOD, VITAL, BUDGET)                                                     \
 	X(PERIOD, "period", PERIOD, VITAL, BUDGET)
 enum kith_round_cause {
 #define X(name, label, kind, traffic, need) KITH_CAUSE_##name,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/detector/watch.h"
 
+#include "core/detector/beat.h"
 #include "core/detector/period.h"
 #include "core/detector/probe.h"
 #include "core/detector/rounds.h"
@@ -32,6 +33,7 @@ void kith_watch_on_period(struct kith_node *n)
 
 	if (!kith_mesh_is_partial(n))
 		return;
+	kith_beat_on_period(n);
 	hub = kith_mesh_next_hub(n);
 	if (hub != NULL && kith_rounds_of(n, hub, KITH_ROUND_PERIOD) == NULL)
 		kith_probe_begin(n, hub, KITH_CAUSE_PERIOD);

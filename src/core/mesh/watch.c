@@ -41,6 +41,8 @@ static bool is_watched_closely(const struct kith_node *n, const struct kith_peer
 {
 	const struct kith_mesh_link *l = kith_mesh_link(n, p);
 
+	if (kith_mesh_expects_beat(n, p))
+		return true;
 	return n->mesh->hubs > 0 && l->ping_due_at != KITH_NEVER &&
 	       kith_mesh_reach(n, p) == KITH_REACH_INBOUND && l->has_rhythm &&
 	       l->ping_gap_us < hub_cycle_us(n) + n->timing.period / 2;
@@ -70,7 +72,7 @@ static struct kith_peer *next_neighbour(struct kith_node *n)
 			kith_ring_at(n, n->mesh->neighbour_cursor++ % n->peers->count);
 
 		if (!p->is_self && kith_peer_is_up(p) && kith_mesh_is_neighbour(n, p) &&
-		    !has_own_turn(n, p))
+		    !has_own_turn(n, p) && !kith_mesh_spares(n, p))
 			return p;
 	}
 	return NULL;
@@ -91,42 +93,56 @@ static bool is_relayed_turn(const struct kith_mesh_state *m)
 	return m->differing_acks == DIFFERING_ACKS && m->turn % DIFFERING_RELAYED_PERIODS < 2;
 }
 
+static struct kith_peer *rare_target(struct kith_node *n)
+{
+	if (n->mesh->is_hub)
+		return n->mesh->turn % 4 == 1 ? find_unheard(n) : NULL;
+	return n->mesh->is_partial && n->mesh->turn % KITH_MESH_RARE_PERIODS == 2
+		       ? kith_mesh_next_spared(n)
+		       : NULL;
+}
+
 /* A node probes a neighbour instead of a member that it leaves to the hubs. */
 struct kith_peer *kith_mesh_probe_target(struct kith_node *n, struct kith_peer *p)
 {
-	struct kith_peer *unheard =
-		n->mesh->is_hub && n->mesh->turn % 4 == 1 ? find_unheard(n) : NULL;
+	struct kith_peer *rare = rare_target(n);
 
-	if (unheard != NULL)
-		return unheard;
+	if (rare != NULL)
+		return rare;
 	if (p == NULL)
 		return NULL;
-	if (has_own_turn(n, p) || (kith_mesh_leaves_to_hubs(n, p) && !is_relayed_turn(n->mesh)))
+	if (has_own_turn(n, p) || ((kith_mesh_leaves_to_hubs(n, p) || kith_mesh_spares(n, p)) &&
+				   !is_relayed_turn(n->mesh)))
 		return next_neighbour(n);
 	return p;
 }
 
-/* The hubs report the return of a member that no direct ping has ever reached. */
+/* The hubs report the return of a member that no direct ping has ever reached. A resting branch
+ * leaves all members beyond its line to them. */
 bool kith_mesh_pings_failed(const struct kith_node *n, const struct kith_peer *p)
 {
+	if (n->mesh->is_resting && kith_mesh_spares(n, p))
+		return false;
 	return !kith_mesh_leaves_to_hubs(n, p) || kith_mesh_has_reached(n, p);
 }
 
 /* --- at a branch ----------------------------------------------------------------------------- */
 
 /* In a full mesh, the predecessor on the ring probes a member in every second period. That is not
- * enough here if the predecessor has no path, or if one outage can take the member's whole site. */
+ * enough here if the predecessor has no path, or if one outage can take the member's whole site.
+ * Nor do regular probes cross a metered line. */
 static bool needs_watching(const struct kith_node *n)
 {
 	const uint32_t count = n->peers->count, own = kith_ring_seek(n, &n->own->peer->record->mid);
 
-	if (2 * n->mesh->neighbours_up <= kith_peers_up(n))
+	if (2 * n->mesh->neighbours_up <= kith_peers_up(n) || kith_mesh_is_metered(n, n->own->peer))
 		return true;
 	for (uint32_t i = 1; i < count; i++) {
 		const struct kith_peer *before = kith_ring_at(n, (own + count - i) % count);
 
 		if (kith_peer_is_up(before) && kith_zone_is_in_circle(n, before))
-			return !kith_mesh_is_neighbour(n, before) || kith_mesh_is_quiet(n, before);
+			return !kith_mesh_is_neighbour(n, before) ||
+			       kith_mesh_is_quiet(n, before) || kith_mesh_is_metered(n, before);
 	}
 	return false;
 }
@@ -147,6 +163,8 @@ bool kith_mesh_self_is_branch(const struct kith_node *n)
 /* Two suspicions make any member a branch for a while, because a hub's ack brings the verdict. */
 void kith_mesh_on_suspicion(struct kith_node *n, const struct kith_peer *p)
 {
+	if (kith_mesh_is_neighbour(n, p) && kith_mesh_spares(n, p))
+		kith_mesh_wake(n, "suspicion");
 	if (kith_mesh_leaves_to_hubs(n, p) && kith_peer_case(p)->held_count >= 2)
 		n->mesh->listens_until = n->now + KITH_MESH_PATIENT_PERIODS * n->timing.period;
 }
@@ -154,7 +172,8 @@ void kith_mesh_on_suspicion(struct kith_node *n, const struct kith_peer *p)
 /* The hubs get the pings in turn, so one of them misses a dead branch within a period. */
 struct kith_peer *kith_mesh_next_hub(struct kith_node *n)
 {
-	for (uint32_t i = 0; n->mesh->is_branch && i < n->peers->count; i++) {
+	for (uint32_t i = 0; n->mesh->is_branch && !n->mesh->is_resting && i < n->peers->count;
+	     i++) {
 		struct kith_peer *p = kith_ring_at(n, n->mesh->hub_cursor++ % n->peers->count);
 
 		if (kith_mesh_can_relay(n, p))
@@ -173,7 +192,9 @@ void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
 	const kith_us least_us = hub_cycle_us(n);
 	struct kith_mesh_link *l;
 
-	if (!n->mesh->is_hub || kith_mesh_is_hub(n, p))
+	if (kith_mesh_is_hub(n, p)) /* it has missed a beat */
+		kith_mesh_wake(n, "probe of a hub");
+	if (!n->mesh->is_hub || kith_mesh_is_hub(n, p) || kith_mesh_expects_beat(n, p))
 		return;
 	l = kith_mesh_link(n, p);
 	if (l->pinged_at != KITH_NEVER) {
@@ -207,7 +228,7 @@ void kith_mesh_on_watched(struct kith_node *n, const struct kith_peer *p)
 	struct kith_mesh_link *l = kith_mesh_link(n, p);
 
 	if (l->ping_due_at <= n->now)
-		l->ping_due_at = KITH_NEVER;
+		l->ping_due_at = kith_mesh_expects_beat(n, p) ? l->beats_until : KITH_NEVER;
 }
 
 /* A hub is a witness for every suspect that it cannot dial, because its observers may be branches. */

@@ -96,7 +96,14 @@ bool kith_out_take(struct kith_node *n, struct kith_out *o)
 void kith_out_datagram(struct kith_node *n, const struct kith_addr *to, const uint8_t *p,
 		       size_t len)
 {
-	struct kith_out o = {.kind = KITH_OUT_DATAGRAM, .addr = *to, .data = p, .len = len};
+	kith_out_datagram_as(n, to, p, len, 0);
+}
+
+void kith_out_datagram_as(struct kith_node *n, const struct kith_addr *to, const uint8_t *p,
+			  size_t len, uint64_t flags)
+{
+	struct kith_out o = {
+		.kind = KITH_OUT_DATAGRAM, .addr = *to, .data = p, .len = len, .token = flags};
 
 	n->stats.datagrams_sent++;
 	n->stats.bytes_sent += len;

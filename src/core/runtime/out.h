@@ -29,6 +29,9 @@ void kith_out_settle(struct kith_node *n);
 /* Shorthands. */
 void kith_out_datagram(struct kith_node *n, const struct kith_addr *to, const uint8_t *p,
 		       size_t len);
+/* The same with flags for the host, such as KITH_DATAGRAM_ONE_WAY. */
+void kith_out_datagram_as(struct kith_node *n, const struct kith_addr *to, const uint8_t *p,
+			  size_t len, uint64_t flags);
 void kith_out_stream(struct kith_node *n, uint64_t id, const uint8_t *p, size_t len);
 void kith_out_event(struct kith_node *n, struct kith_event *e);
 

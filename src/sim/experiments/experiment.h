@@ -49,7 +49,7 @@ struct sim_experiment {
 };
 
 extern const struct sim_experiment sim_autoscale, sim_availability, sim_branches, sim_crossing,
-	sim_hubs, sim_laptops;
+	sim_hubs, sim_laptops, sim_line;
 extern const struct sim_experiment sim_bootstrap, sim_change, sim_churn, sim_crash, sim_crowd,
 	sim_flipflop, sim_heal, sim_insiders, sim_join, sim_lifeguard, sim_lossy, sim_partial, sim_regions,
 	sim_overload, sim_scale, sim_star, sim_storm, sim_worst;

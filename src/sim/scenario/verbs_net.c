@@ -2,6 +2,7 @@
 #include "sim/scenario/verbs_net.h"
 
 #include "sim/world/report.h"
+#include "sim/world/hubs.h"
 #include "sim/world/topology.h"
 
 #include <string.h>
@@ -117,6 +118,12 @@ void scenario_run_forward(struct scenario *s, const struct scenario_value *v)
 {
 	for (uint32_t i = 0; i < v[0].host_count; i++)
 		changed_host(s, v, i)->is_forwarded = strcmp(v[1].word, "on") == 0;
+}
+
+void scenario_run_metered(struct scenario *s, const struct scenario_value *v)
+{
+	for (uint32_t i = 0; i < v[0].host_count; i++)
+		cluster_meter(s->cluster, v[0].hosts[i], strcmp(v[1].word, "on") == 0);
 }
 
 void scenario_run_firewall(struct scenario *s, const struct scenario_value *v)

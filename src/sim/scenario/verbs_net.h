@@ -12,6 +12,7 @@ void scenario_run_link(struct scenario *s, const struct scenario_value *v);
 void scenario_run_star(struct scenario *s, const struct scenario_value *v);
 void scenario_run_nat(struct scenario *s, const struct scenario_value *v);
 void scenario_run_forward(struct scenario *s, const struct scenario_value *v);
+void scenario_run_metered(struct scenario *s, const struct scenario_value *v);
 void scenario_run_firewall(struct scenario *s, const struct scenario_value *v);
 
 #endif

@@ -459,6 +459,8 @@ static void open_cluster(struct run *run, const struct swarm_plan *p, const stru
 	set_zones(&run->swarm);
 	if (p->hubs > 0)
 		swarm_mesh_build(&run->swarm, p->seed, p->hubs);
+	if (p->has_metered)
+		swarm_mesh_meter(&run->swarm, p->seed);
 	if (p->is_converted)
 		cluster_sign_conversion(c, (1u << p->hubs) - 1);
 	else if (p->hubs > 0 && p->gaps[SWARM_HUBS] != 0 && p->seed % 4 < 2) /* the others adopt a list */

@@ -229,10 +229,11 @@ static void large_join(struct life *l)
 	swarm_say(&l->swarm, "%u early answers", c->early_answers);
 }
 
-void swarm_life_run(uint64_t seed, bool is_partial, bool tells, const struct look *look,
+void swarm_life_run(const struct swarm_plan *plan, bool tells, const struct look *look,
 		    const char *replay, struct swarm_result *result)
 {
 	static void (*const episodes[])(struct life * l) = {outage, clock_step, expiry};
+	const uint64_t seed = plan->seed;
 	struct life *l = calloc(1, sizeof(*l));
 	struct cluster_opts o;
 	struct cluster *c;
@@ -259,8 +260,10 @@ void swarm_life_run(uint64_t seed, bool is_partial, bool tells, const struct loo
 		c->nodes[0].seed_hosts = 0;
 	swarm_say(&l->swarm, "the life of %u hosts with %u seeds, %s a first host", c->count,
 		  l->seeds, c->nodes[0].ready_inputs != 0 ? "with" : "without");
-	if (is_partial)
+	if (plan->hubs > 0)
 		swarm_mesh_build(&l->swarm, seed, l->seeds);
+	if (plan->has_metered)
+		swarm_mesh_meter(&l->swarm, seed);
 	for_each(l, (1u << c->count) - 1, swarm_chance(&l->rng, 50) ? 1 : 100, start);
 	pass(l, settle_us, false);
 	for (int i = 0; i < EPISODES; i++) {

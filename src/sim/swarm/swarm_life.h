@@ -13,7 +13,7 @@
 #include "sim/swarm/swarm.h"
 
 /* As swarm_run(); adds its time, steps and hash to *result. */
-void swarm_life_run(uint64_t seed, bool is_partial, bool tells, const struct look *look,
+void swarm_life_run(const struct swarm_plan *plan, bool tells, const struct look *look,
 		    const char *replay, struct swarm_result *result);
 
 #endif

@@ -32,6 +32,27 @@ void swarm_mesh_build(struct swarm *s, uint64_t seed, uint32_t hubs)
 	}
 }
 
+/* Operators also forget a host of a site, or give the setting to a server or a hub. */
+void swarm_mesh_meter(struct swarm *s, uint64_t seed)
+{
+	struct cluster *c = s->cluster;
+	bool is_site_metered = false;
+	uint32_t percent;
+	struct kith_rng r;
+
+	swarm_knob(&r, seed, "metered");
+	percent = 50 + 50 * kith_rng_below(&r, 2);
+	for (uint32_t i = 0; i < c->count; i++) {
+		const uint32_t site = c->net.hosts[i].site;
+
+		if (site == 0 || site == i + 1)
+			is_site_metered = site != 0 && swarm_chance(&r, percent);
+		c->nodes[i].is_metered = is_site_metered != swarm_chance(&r, 15);
+		if (c->nodes[i].is_metered)
+			swarm_say(s, "n%02u is metered", i);
+	}
+}
+
 static uint64_t pick_public_host(const struct cluster *c, struct kith_rng *r)
 {
 	uint32_t i = kith_rng_below(r, c->count);

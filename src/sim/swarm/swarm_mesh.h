@@ -8,6 +8,8 @@
 /* Puts most hosts after the hubs into the sites of a star, some or all of them behind NAT. Call it
  * before any host starts. */
 void swarm_mesh_build(struct swarm *s, uint64_t seed, uint32_t hubs);
+/* Sets network.metered on the hosts of some sites, and on a few others. */
+void swarm_mesh_meter(struct swarm *s, uint64_t seed);
 /* The fault SWARM_HUBS: signs one or two hosts outside the sites as the hubs. */
 void swarm_change_hubs(struct swarm *s, struct kith_rng *r);
 /* After the faults, the operator makes host 0 a hub again. */

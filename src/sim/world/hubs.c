@@ -160,6 +160,18 @@ void cluster_sign_conversion(struct cluster *c, uint64_t hubs)
 			kith_node_allow_conversion(c->nodes[i].node, true);
 }
 
+void cluster_meter(struct cluster *c, uint32_t i, bool is_metered)
+{
+	struct cluster_node *n = &c->nodes[i];
+
+	n->is_metered = is_metered;
+	if (n->node == NULL)
+		return;
+	CLUSTER_CHECK(c, kith_node_set_metered(n->node, cluster_clock(c, i), is_metered) == 0,
+		      "%s has left", n->name);
+	process_tick(n);
+}
+
 enum kith_mesh cluster_mesh_at_start(const struct cluster_node *n)
 {
 	const struct cluster *c = n->cluster;

@@ -15,6 +15,8 @@
 void cluster_sign_hubs(struct cluster *c, uint64_t hubs);
 /* The same in a full mesh, whose hosts convert when the list reaches them. */
 void cluster_sign_conversion(struct cluster *c, uint64_t hubs);
+/* Sets network.metered of a host, which a running process applies at once. */
+void cluster_meter(struct cluster *c, uint32_t i, bool is_metered);
 /* Returns the mesh with which the host's next process starts. */
 enum kith_mesh cluster_mesh_at_start(const struct cluster_node *n);
 /* Gives the last list to host i. Returns the node's error. */

@@ -20,6 +20,14 @@ void topology_place(struct net *net, uint32_t host, uint32_t first, kith_us forg
 	assert(h->flows_until != NULL);
 }
 
+void topology_rebind(struct net *net, uint32_t host)
+{
+	struct net_host *h = &net->hosts[host];
+
+	topology_place(net, host, h->site - 1, h->forget_us);
+	h->rebinds++;
+}
+
 static bool enters_site(const struct net_host *from, const struct net_host *to)
 {
 	return to->site != 0 && to->site != from->site && (from->site != 0 || to->forget_us > 0);
@@ -37,7 +45,7 @@ bool topology_drops(const struct net *net, uint32_t from, uint32_t to)
 
 static uint16_t port_shift(const struct net_host *h)
 {
-	return h->keeps_port ? 0 : PORT_SHIFT;
+	return (uint16_t)((h->keeps_port ? 0 : PORT_SHIFT) + h->rebinds);
 }
 
 /* Only outgoing datagrams refresh a flow, as RFC 4787, section 4.3, allows. */

@@ -14,6 +14,8 @@
 /* Puts the host into the site that is named after host `first`, and ends its flows. The NAT forgets a
  * flow that has been idle for forget_us; with 0 the site has none. */
 void topology_place(struct net *net, uint32_t host, uint32_t first, kith_us forget_us);
+/* The NAT of the host forgets its flows, and gives the next ones another port. */
+void topology_rebind(struct net *net, uint32_t host);
 /* Returns whether `from` cannot open a flow to `to`. */
 bool topology_hides(const struct net *net, uint32_t from, uint32_t to);
 /* Returns whether such a packet gets neither a reset nor an ICMP error. */
