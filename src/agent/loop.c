@@ -209,7 +209,7 @@ void kith_agent_output(struct kith_agent *a, const struct kith_out *out)
 {
 	switch (out->kind) {
 	case KITH_OUT_DATAGRAM:
-		kith_udp_send(a->udp, &out->addr, out->data, out->len);
+		kith_udp_output(a->udp, out);
 		break;
 	case KITH_OUT_CONNECT:
 	case KITH_OUT_STREAM_DATA:

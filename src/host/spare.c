@@ -313,6 +313,19 @@ struct kith_spare_plan kith_spare_plan(struct kith_spare *s, kith_us now,
 	return plan;
 }
 
+struct kith_spare_plan kith_spare_plan_one_way(struct kith_spare *s, kith_us now,
+					       const struct kith_addr *local,
+					       const struct kith_addr *to)
+{
+	const struct flow_state *f = state_of(s, to);
+	struct kith_spare_plan plan = {0};
+
+	if (f != NULL && f->port != NULL && kith_addr_eq(&f->port->host, local))
+		add_port(&plan, now, f->port);
+	plan.uses_gossip_port = plan.count == 0;
+	return plan;
+}
+
 /* --- receiving ------------------------------------------------------------------------------- */
 
 static bool has_just_sent(const struct kith_spare *s, kith_us now, const struct kith_mid *mid)

@@ -43,6 +43,10 @@ void kith_spare_free(struct kith_spare **s);
 /* Notes a datagram to `to`, and chooses its ports. `local` is the address of the gossip socket. */
 struct kith_spare_plan kith_spare_plan(struct kith_spare *s, kith_us now,
 				       const struct kith_addr *local, const struct kith_addr *to);
+/* The same for a datagram that expects no answer. It takes the port in use, and tests no other. */
+struct kith_spare_plan kith_spare_plan_one_way(struct kith_spare *s, kith_us now,
+					       const struct kith_addr *local,
+					       const struct kith_addr *to);
 /* Returns the plan that sends from a recent spare port alone, if one can be opened. */
 struct kith_spare_plan kith_spare_move(struct kith_spare *s, kith_us now,
 				       const struct kith_addr *local);

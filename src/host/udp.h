@@ -29,6 +29,8 @@ void kith_udp_read(struct kith_udp *u, int fd, const struct kith_loop_turn *turn
 /* Copies a datagram into the batch of the socket that fits `to`. A turn that replaces a provisional
  * address (host/netwatch.h) drops its datagrams, because they may carry the old member record. */
 void kith_udp_send(struct kith_udp *u, const struct kith_addr *to, const uint8_t *p, size_t len);
+/* The same for a KITH_OUT_DATAGRAM, whose flags it heeds. */
+void kith_udp_output(struct kith_udp *u, const struct kith_out *out);
 /* Ends a turn. It may call the node, and open or close spare sockets. */
 void kith_udp_flush(struct kith_udp *u);
 /* Returns the errno value with which this host refused its last datagram to a host, or 0. */

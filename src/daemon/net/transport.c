@@ -107,7 +107,7 @@ static void on_accepted(void *ctx, int fd)
 void kith_transport_output(struct kith_transport *t, const struct kith_out *out)
 {
 	if (out->kind == KITH_OUT_DATAGRAM)
-		kith_udp_send(t->udp, &out->addr, out->data, out->len);
+		kith_udp_output(t->udp, out);
 	else if (out->kind != KITH_OUT_CONNECT || !kith_chaos_is_cut(t->host->chaos))
 		kith_tcp_output(t->tcp, out); /* during a cut, the node's dial times out */
 }

@@ -171,6 +171,25 @@ static void members_that_answer_get_no_copies(void **state)
 	assert_int_equal(w.opened, 0);
 }
 
+static void a_beat_takes_the_port_in_use_and_counts_as_no_miss(void **state)
+{
+	const struct kith_addr to = address(HUB);
+	struct kith_spare_plan plan;
+	int fd;
+
+	begin(KITH_MESH_PARTIAL, KITH_REACH_DIRECT);
+	for (int beat = 0; beat < 7; beat++, pass(12))
+		assert_true(kith_spare_plan_one_way(w.spare, w.now, &local, &to).uses_gossip_port);
+	assert_int_equal(ping(HUB).count, 0);
+	assert_int_equal(w.opened, 0);
+	fd = move_to_spare(HUB);
+	pass(12);
+	plan = kith_spare_plan_one_way(w.spare, w.now, &local, &to);
+	assert_false(plan.uses_gossip_port);
+	assert_int_equal(plan.count, 1);
+	assert_int_equal(plan.fds[0], fd);
+}
+
 static void only_seeds_and_hosts_that_have_answered_get_copies(void **state)
 {
 	begin(KITH_MESH_PARTIAL, KITH_REACH_INBOUND);
@@ -338,6 +357,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_full_mesh_has_no_spare_port),
 		TEST(members_that_answer_get_no_copies),
+		TEST(a_beat_takes_the_port_in_use_and_counts_as_no_miss),
 		TEST(only_seeds_and_hosts_that_have_answered_get_copies),
 		TEST(a_flow_that_loses_only_answers_is_left),
 		TEST(a_server_that_has_never_answered_is_tried_from_a_spare_port),
