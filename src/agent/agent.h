@@ -42,7 +42,7 @@ struct kith_agent {
 	struct kith_runtime runtime;
 	struct kith_poll_source saver_done, clock_set;
 	kith_us expiry_warning_due;
-	struct kith_absence_choice absence; /* the program's, which wins over the identity file */
+	struct kith_defaults choices; /* the program's, which win over the identity file */
 };
 
 /* In a forked child, the member belongs to the parent, and the numbers of its descriptors may name
@@ -50,12 +50,6 @@ struct kith_agent {
 static inline bool kith_agent_is_inherited(const struct kith_agent *a)
 {
 	return a->pid != getpid();
-}
-
-static inline enum kith_absence_mode kith_agent_absence(const struct kith_agent *a,
-							const struct kith_idfile *id)
-{
-	return a->absence.is_given ? a->absence.mode : id->absence.mode;
 }
 
 /* loop.c. Starts all sources of a new node. Returns false with errno. */

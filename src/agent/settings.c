@@ -81,9 +81,11 @@ int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_ag
 	const size_t second_size = offsetof(struct kith_agent_config, authorities); /* 1.2.0 */
 	const size_t third_size = offsetof(struct kith_agent_config, mesh);	    /* to 1.5.0 */
 	const size_t fourth_size = offsetof(struct kith_agent_config, absence);	    /* 1.6.0 */
+	const size_t fifth_size = offsetof(struct kith_agent_config, metered);	    /* 1.7.0 */
 
-	if (c == NULL || (c->size != sizeof *c && c->size != first_size && c->size != second_size &&
-			  c->size != third_size && c->size != fourth_size)) {
+	if (c == NULL ||
+	    (c->size != sizeof *c && c->size != first_size && c->size != second_size &&
+	     c->size != third_size && c->size != fourth_size && c->size != fifth_size)) {
 		kith_report_add(r, "size", 0, "%zu is wrong: use sizeof(struct kith_agent_config)",
 				c != NULL ? c->size : 0);
 		return KITH_EINVAL;
@@ -103,8 +105,12 @@ int kith_agent_settings_read(struct kith_agent_settings *s, const struct kith_ag
 				(int)s->mesh);
 		return KITH_EINVAL;
 	}
-	if (!kith_absence_choice_read(&s->absence, c->size > fourth_size ? c->absence : NULL))
+	if (!kith_absence_choice_read(&s->choices.absence,
+				      c->size > fourth_size ? c->absence : NULL))
 		return refuse(r, "absence", c->absence, "is unknown: use " KITH_ABSENCE_MODES_TEXT);
+	if (!kith_metered_choice_read(&s->choices.metered,
+				      c->size > fifth_size ? c->metered : NULL))
+		return refuse(r, "metered", c->metered, "is unknown: use " KITH_METERED_TEXT);
 	if (read_listen(&s->listen, c->listen != NULL ? c->listen : "[::]", r) != 0 ||
 	    read_advertise(&s->advertise, c->advertise, r) != 0 ||
 	    read_seeds(&s->seeds, c->seeds, r) != 0 ||

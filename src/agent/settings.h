@@ -3,7 +3,7 @@
 #ifndef KITH_AGENT_SETTINGS_H
 #define KITH_AGENT_SETTINGS_H
 
-#include "base/absence_mode.h"
+#include "base/defaults.h"
 #include "host/advertise.h"
 #include "host/seeds.h"
 #include <kith/agent.h>
@@ -17,7 +17,7 @@ struct kith_agent_settings {
 	const char *name; /* borrowed; may be NULL */
 	uint8_t authorities[KITH_AUTHORITIES_MAX][KITH_KEY_LEN], authority_count;
 	enum kith_mesh mesh;
-	struct kith_absence_choice absence;
+	struct kith_defaults choices;
 };
 
 /* *s starts as zeros. Returns 0, or KITH_EINVAL or KITH_ETOOBIG with a message in r. */

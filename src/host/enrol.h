@@ -20,7 +20,7 @@ struct kith_enrolment {
 	struct kith_idfile installed; /* with the last renewal and the identity */
 	struct kith_machine_marks recorded;
 	struct kith_plan plan;
-	bool changes_file, changes_keys_or_seeds, changes_absence;
+	bool changes_file, changes_keys_or_seeds, changes_defaults;
 	/* The file stays, but an interrupted change or the first host's mark is due. */
 	bool completes;
 	char why[256]; /* the reason why the host gets no certificate, or "" if none is needed */

@@ -41,7 +41,8 @@ static enum kith_file_result write_renewal(const struct kith_idfile *id,
 
 	renewal.cluster_key_count = renewal.seed_count = 0;
 	renewal.hubs.len = 0;
-	renewal.absence.is_given = renewal.has_identity = false;
+	renewal.defaults = (struct kith_defaults){0};
+	renewal.has_identity = false;
 	result = kith_idfile_write(kith_state_path(state, KITH_STATE_CERTIFICATE, path), 0,
 				   &renewal, r);
 	kith_idfile_wipe(&renewal);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* The bytes of node.absence, as 1.7.0 writes them, and of a host's drain. Never edit them. */
+/* The bytes of node.absence, as 1.7.0 writes them, of a host's drain and of network.metered. Never
+ * edit them. */
 #include "files/idfile.h"
 #include "wire/record.h"
 
@@ -58,6 +59,37 @@ static void the_drain(void **state)
 	assert_memory_equal(bytes, wanted, len);
 }
 
+/* 1.7.0 reads neither the bit nor the comment. */
+static void the_metered_mark(void **state)
+{
+	static struct kith_idfile ticket = {.cluster = "vectors",
+					    .authority_count = 1,
+					    .cluster_key_count = 1,
+					    .has_ticket = true};
+	static struct kith_idfile read;
+	static const char *const lines[] = {NULL, "\n# metered = no\n", "\n# metered = yes\n"};
+	const uint8_t wanted[45] = {[34] = KITH_MEMBER_ALIVE, [PROFILE_AT] = 0x0a};
+	const struct kith_member_body body = {.state = KITH_MEMBER_ALIVE,
+					      .profile = 2 | KITH_MEMBER_METERED};
+	uint8_t bytes[KITH_RECORD_MAX];
+	char text[KITH_IDFILE_TEXT_MAX];
+	struct kith_report r = {0};
+	size_t len = sizeof(bytes);
+
+	(void)state;
+	assert_int_equal(kith_member_body_write(&body, bytes, &len), 0);
+	assert_int_equal(len, sizeof(wanted));
+	assert_memory_equal(bytes, wanted, len);
+	for (enum kith_metered_choice c = KITH_METERED_UNSET; c <= KITH_METERED_YES; c++) {
+		ticket.defaults.metered = c;
+		len = kith_idfile_print(&ticket, text);
+		assert_true(lines[c] != NULL ? strstr(text, lines[c]) != NULL
+					     : strstr(text, "metered") == NULL);
+		assert_int_equal(kith_idfile_parse("-", text, len, &read, &r), KITH_FILE_OK);
+		assert_int_equal(read.defaults.metered, c);
+	}
+}
+
 static void the_files(void **state)
 {
 	static struct kith_idfile ticket = {.cluster = "vectors",
@@ -72,13 +104,13 @@ static void the_files(void **state)
 	(void)state;
 	assert_null(strstr(text, "absence"));
 	assert_int_equal(kith_idfile_parse("-", text, len, &read, &r), KITH_FILE_OK);
-	assert_false(read.absence.is_given);
+	assert_false(read.defaults.absence.is_given);
 	for (size_t i = 0; i < FORMS; i++) {
-		ticket.absence = (struct kith_absence_choice){true, forms[i].mode};
+		ticket.defaults.absence = (struct kith_absence_choice){true, forms[i].mode};
 		len = kith_idfile_print(&ticket, text);
 		assert_non_null(strstr(text, forms[i].line));
 		assert_int_equal(kith_idfile_parse("-", text, len, &read, &r), KITH_FILE_OK);
-		assert_true(kith_absence_choice_eq(read.absence, ticket.absence));
+		assert_true(kith_absence_choice_eq(read.defaults.absence, ticket.defaults.absence));
 	}
 }
 
@@ -87,6 +119,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_member_record),
 		cmocka_unit_test(the_drain),
+		cmocka_unit_test(the_metered_mark),
 		cmocka_unit_test(the_files),
 	};
 

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 import traceback
+import time
 from pathlib import Path
 
 import harness
@@ -115,6 +116,12 @@ class Host:
         self.process.send_signal(how)
         self.process.wait()
         self.process = None
+
+    def rounds_in(self, seconds):
+        """Returns the number of probe rounds that this host starts in that time."""
+        before = self.ask("stats")["stats"]["node"]["rounds"]
+        time.sleep(seconds)
+        return self.ask("stats")["stats"]["node"]["rounds"] - before
 
     def sees(self, host, state="alive"):
         return self.member(host.name).get("state") == state

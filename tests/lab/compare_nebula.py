@@ -126,7 +126,7 @@ def summary(values, decimals=0):
 def measure(lab, options):
     size = HUBS + options.branches
     stars = [KithStar(lab, "kith", lab.hosts[:size]),
-             KithStar(lab, "kith, slow branches", lab.hosts[size:-size], ("timing.probe-interval=30s",)),
+             KithStar(lab, "kith, metered", lab.hosts[size:-size], ("network.metered=yes",)),
              NebulaStar(lab, "Nebula", lab.hosts[-size:])]
     require_whole(stars, "at the start")
     time.sleep(options.settle)

@@ -32,6 +32,7 @@ static const struct kith_flag kith_admit_flags[] = {
 	{"days", 'd', "N", "certificate lifetime in days (default 3650)"},
 	{"key", 'k', "PK", "the host's public key, from kith init --identity"},
 	{"absence", 0, "KIND", "what its absence means: auto, failure, or sleep for a laptop"},
+	{"metered", 0, "yes|no", "whether it pays for the bytes of its line, in a partial mesh"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
@@ -148,7 +149,7 @@ static enum kith_exit print_file(struct kith_cli *c, const struct kith_args *a,
 		got = kith_gate_certify(c, &signer, m, true, &file);
 	}
 	if (got == KITH_EXIT_YES) {
-		file.absence = m->absence;
+		file.defaults = m->defaults;
 		file.has_identity = !kith_args_has(a, "key");
 		memcpy(file.identity, seed, sizeof(seed));
 		got = kith_admit_print(c, m, &file, kith_former_warn_host(c, &signer.log, &file));
@@ -176,7 +177,7 @@ static enum kith_exit kith_cmd_admit(struct kith_cli *c, const struct kith_args 
 				     login != NULL ? "--ssh asks the host for its key, so omit --key"
 						   : "--renewer needs --ssh");
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_absence(c, a, &m.absence);
+		got = kith_admit_defaults(c, a, &m.defaults);
 	if (got == KITH_EXIT_YES)
 		got = kith_admit_check_dots(c, m.name);
 	if (got == KITH_EXIT_YES)

@@ -102,7 +102,7 @@ static enum kith_exit tell(struct kith_cli *c, const struct kith_install *in,
 			     e->plan.verdict == KITH_PLAN_POOLED ? "its pool's certificate" : "a newer certificate",
 			     end,
 			     e->changes_keys_or_seeds ? "it took the keys and seeds"
-			     : e->changes_absence     ? "it took the default of node.absence"
+			     : e->changes_defaults    ? "it took the default of node.absence or network.metered"
 						      : "nothing changed",
 			     hint);
 	else if (is_done && !is_changed)

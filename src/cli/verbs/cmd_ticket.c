@@ -30,6 +30,7 @@ static const struct kith_flag kith_ticket_flags[] = {
 	{"no-queries", 0, NULL, "withhold queries, even if the pool allows them"},
 	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
 	{"absence", 0, "KIND", "what a host's absence means: auto, failure or sleep"},
+	{"metered", 0, "yes|no", "whether a host pays for the bytes of its line"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
 	{"authority", 'a', "FILE", "authority file (default: the only ./*.authority)"},
 	{NULL, 0, NULL, NULL},
@@ -158,7 +159,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	struct kith_authority_file authority;
 	struct kith_signer signer = {.file = &authority, .only = &kith_signer_no_host};
 	uint8_t seed[KITH_KEY_LEN] = {0};
-	struct kith_absence_choice absence;
+	struct kith_defaults defaults;
 	struct kith_vouching v;
 	struct kith_idfile f;
 	enum kith_exit got = kith_admit_find_authority(c, a, &authority);
@@ -167,7 +168,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 		return got;
 	got = read_scope(c, a, &authority, &v);
 	if (got == KITH_EXIT_YES)
-		got = kith_admit_absence(c, a, &absence);
+		got = kith_admit_defaults(c, a, &defaults);
 	if (got == KITH_EXIT_YES)
 		got = kith_signer_open(c, &signer, false);
 	if (got == KITH_EXIT_YES)
@@ -181,7 +182,7 @@ static enum kith_exit kith_cmd_ticket(struct kith_cli *c, const struct kith_args
 	if (got == KITH_EXIT_YES) {
 		memcpy(f.ticket, seed, sizeof(seed));
 		f.has_ticket = true;
-		f.absence = absence;
+		f.defaults = defaults;
 		got = publish(c, &f, &signer);
 		if (got == KITH_EXIT_YES)
 			got = print(c, &v, &f, &authority);

@@ -434,6 +434,25 @@ static void the_size_of_1_6_0_has_no_absence(void **state)
 	assert_int_equal(self_of(1).absence_mode, KITH_ABSENCE_MODE_SLEEP);
 }
 
+static bool is_metered(int i)
+{
+	return kith_node_is_metered(kith_agent_node(agents[i]), NULL);
+}
+
+static void the_size_of_1_7_0_is_not_metered(void **state)
+{
+	(void)state;
+	configs[0].size = offsetof(struct kith_agent_config, metered);
+	configs[0].metered = configs[1].metered = "maybe";
+	start(0);
+	assert_false(is_metered(0));
+	assert_int_equal(kith_agent_open(&agents[1], &configs[1], why, sizeof why), KITH_EINVAL);
+	assert_non_null(strstr(why, "'maybe' is unknown: use yes or no"));
+	configs[1].metered = "yes";
+	start(1);
+	assert_true(is_metered(1));
+}
+
 static void the_authority_of_the_file_counts_towards_the_limit(void **state)
 {
 	char texts[KITH_AUTHORITIES_MAX][KITH_KEY_TEXT_LEN + 1];
@@ -525,6 +544,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_size_of_1_6_0_has_no_absence, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_size_of_1_2_0_has_no_authorities, setup,
 						teardown),
+		cmocka_unit_test_setup_teardown(the_size_of_1_7_0_is_not_metered, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_authority_of_the_file_counts_towards_the_limit,
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(results_and_the_timeout_of_a_query_end_the_wait,

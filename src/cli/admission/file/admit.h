@@ -27,7 +27,7 @@ struct kith_admit {
 	uint64_t serial;       /* 0: the time of signing */
 	uint32_t not_after;    /* 0: by `days` */
 	const struct kith_certificate *former; /* that it renews; NULL: as in the signing log */
-	struct kith_absence_choice absence; /* for the file; no certificate has it */
+	struct kith_defaults defaults; /* for the file; no certificate has them */
 	bool is_renewal;       /* as it is told of in the list of what was issued */
 };
 

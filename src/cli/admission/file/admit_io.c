@@ -72,15 +72,18 @@ enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 	return got;
 }
 
-enum kith_exit kith_admit_absence(struct kith_cli *c, const struct kith_args *a,
-				  struct kith_absence_choice *absence)
+enum kith_exit kith_admit_defaults(struct kith_cli *c, const struct kith_args *a,
+				   struct kith_defaults *defaults)
 {
-	const char *word = kith_args_get(a, "absence");
+	const char *absence = kith_args_get(a, "absence"), *metered = kith_args_get(a, "metered");
 
-	if (kith_absence_choice_read(absence, word))
-		return KITH_EXIT_YES;
-	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
-			     "--absence: '%s' is unknown: use " KITH_ABSENCE_MODES_TEXT, word);
+	if (!kith_absence_choice_read(&defaults->absence, absence))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--absence: '%s' is unknown: use " KITH_ABSENCE_MODES_TEXT, absence);
+	if (!kith_metered_choice_read(&defaults->metered, metered))
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
+				     "--metered: '%s' is unknown: use " KITH_METERED_TEXT, metered);
+	return KITH_EXIT_YES;
 }
 
 enum kith_exit kith_admit_read_input(struct kith_cli *c, char *text, size_t room, size_t *len)

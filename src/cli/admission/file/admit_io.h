@@ -24,9 +24,9 @@ void kith_admit_protect_output(struct kith_cli *c);
 /* Adds what --seed said; each must be an address literal or a host name. Shared with init. */
 enum kith_exit kith_admit_seeds(struct kith_cli *c, const struct kith_args *a,
 				struct kith_authority_file *f);
-/* Reads --absence. Shared with ticket. */
-enum kith_exit kith_admit_absence(struct kith_cli *c, const struct kith_args *a,
-				  struct kith_absence_choice *absence);
+/* Reads --absence and --metered. Shared with ticket. */
+enum kith_exit kith_admit_defaults(struct kith_cli *c, const struct kith_args *a,
+				   struct kith_defaults *defaults);
 /* Checks one seed and appends it. An error message starts with `source`. */
 enum kith_exit kith_admit_add_seed(struct kith_cli *c, const char *source, const char *seed,
 				   struct kith_authority_file *f);

@@ -10,7 +10,7 @@
 #include "cli/admission/install/install.h"
 
 struct kith_mended {
-	bool has_new_keys, has_new_seeds, has_new_absence, is_alone;
+	bool has_new_keys, has_new_seeds, has_new_defaults, is_alone;
 };
 
 /* Waits for about c->timeout_ms. *result is valid after a failure too.
