@@ -4,6 +4,8 @@
 
 #include "sim/world/hubs.h"
 
+#include "sim/world/hubs.h"
+
 /* --- a partial mesh -------------------------------------------------------------------------- */
 
 static void servers_add_their_outer_address(void)
@@ -38,6 +40,18 @@ static void a_laptop_adds_no_address(void)
 	keep_addresses(c, 1, 1, INNER);
 	assert_true(kith_node_is_behind_nat(cluster_node(c, 0), &c->nodes[1].mid));
 	assert_true(cluster_node(c, 1)->nat->rest_us >= 30 * S); /* its tests become rare */
+	cluster_free(&c);
+}
+
+static void a_metered_branch_repeats_its_test_only_hourly(void)
+{
+	struct cluster *c = with_seeds(true, 1, 2);
+
+	put_at_home(c, 1);
+	cluster_meter(c, 1, true);
+	start_rest(c);
+	cluster_run(c, 90 * S);
+	assert_int_equal(cluster_node(c, 1)->nat->rest_us, 3600 * S);
 	cluster_free(&c);
 }
 
@@ -159,6 +173,7 @@ int main(void)
 		SCENE(servers_add_their_outer_address),
 		SCENE(the_first_hub_finds_its_address_without_hairpin_nat),
 		SCENE(a_laptop_adds_no_address),
+		CALM_SCENE(a_metered_branch_repeats_its_test_only_hourly),
 		SCENE(a_floating_address_follows_its_new_holder),
 		SCENE(a_host_gives_up_an_address_that_leads_to_another),
 		CALM_SCENE(an_upgraded_host_keeps_its_address_until_a_conversion),

@@ -247,6 +247,8 @@ static void rest(struct kith_node *n)
 	t->witnesses[t->witness_count - 1] = first;
 	t->rest_us = kith_us_min(kith_us_max(REST_GROWTH * t->rest_us, first_rest_us),
 				 kith_mesh_is_partial(n) ? partial_rest_us : full_rest_us);
+	if (kith_mesh_is_resting(n)) /* each test costs a metered branch a sync */
+		t->rest_us = partial_rest_us;
 	enter(n, KITH_NAT_RESTING, kith_timer_jittered(n, t->rest_us));
 }
 
