@@ -81,10 +81,9 @@ static void make_old(struct cluster *c, uint32_t host)
 /* Runs until just after a ping of the branch has been answered. Six plain beats follow. */
 static void pass_ping(struct cluster *c, uint32_t host)
 {
-	const uint64_t before = rounds(c, host, KITH_CAUSE_BEAT);
 	const kith_us until = cluster_now(c) + 29 * S;
 
-	while (rounds(c, host, KITH_CAUSE_BEAT) == before)
+	for (uint64_t n = rounds(c, host, KITH_CAUSE_BEAT); rounds(c, host, KITH_CAUSE_BEAT) == n;)
 		assert_true(cluster_step(c, until));
 	cluster_run(c, AT_ONCE);
 }
