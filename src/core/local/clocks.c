@@ -12,6 +12,8 @@
 #include "core/trust/words.h"
 #include <string.h>
 
+enum { DOUBT_S = 5 }; /* more than delays and whole seconds explain */
+
 static int64_t magnitude(int64_t v)
 {
 	return v < 0 ? -v : v;
@@ -193,6 +195,20 @@ static bool is_floor_refuted(const struct kith_node *n)
 	       magnitude(c->ahead_s) <= KITH_CLOCK_DIFFERS_S &&
 	       wall_s + KITH_CLOCK_DIFFERS_S >= (int64_t)(own->serial / 1000) &&
 	       wall_s + lifetime_max_s >= own->not_after;
+}
+
+/* A partial mesh spares probes, so the clocks that come unasked may be too few to judge. */
+bool kith_clocks_want(const struct kith_node *n, const struct kith_mid *mid)
+{
+	const struct kith_clock_heard *h = find(n->clocks, mid);
+	int64_t ahead_s[KITH_CLOCKS_KEPT];
+	uint32_t count;
+
+	if (h != NULL && kith_us_elapsed(h->at, n->now) <= KITH_CLOCK_FRESH)
+		return false;
+	count = sorted(n, ahead_s);
+	return count == 0 || (count < need(n) &&
+			      magnitude(median(ahead_s, count) - n->clocks->ahead_s) > DOUBT_S);
 }
 
 static void heard(struct kith_node *n, const struct kith_mid *mid, int64_t ahead_s)

@@ -44,6 +44,9 @@ struct kith_clocks {
 void kith_clocks_ack(struct kith_node *n, const struct kith_mid *mid, uint32_t clock);
 /* A member began a synchronisation: its unix seconds. */
 void kith_clocks_hello(struct kith_node *n, const struct kith_mid *mid, uint32_t unix_s);
+/* Returns whether a probe should fetch this member's clock: the recent clocks are too few for a new
+ * judgement, and do not confirm the last one. */
+bool kith_clocks_want(const struct kith_node *n, const struct kith_mid *mid);
 /* Returns how long ago a member signed a record with this expiry, by that member's own clock. Returns 0
  * if that clock is unknown. */
 kith_us kith_clocks_record_age_us(struct kith_node *n, const struct kith_mid *mid, uint32_t expires_s);
