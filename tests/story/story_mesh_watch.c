@@ -89,6 +89,7 @@ static void only_a_lone_hub_has_turns_for_a_quick_branch_behind_nat(void **state
 	assert_true(has_turn(mesh_settle(c)));
 	assert_true(has_turn(mesh_running(1, 0, 8)));
 	assert_false(has_turn(mesh_running(HUBS, 0, 8)));
+	assert_true(has_turn(with_period(mesh_new(HUBS, 0, 8), HUBS, S / 2)));
 	c = with_period(mesh_new(HUBS, 0, 8), HUBS, 4 * S);
 	cluster_run(c, 40 * S);
 	assert_true(has_turn(c));

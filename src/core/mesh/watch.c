@@ -35,7 +35,7 @@ static kith_us hub_cycle_us(const struct kith_node *n)
 }
 
 /* Returns whether this hub would learn nothing from a regular probe of p. Probes find the death of
- * a slow branch earlier than its pings do, and test the path to a member that answers can name.
+ * a branch with another period earlier, and test the path to a member that answers can name.
  * A lone hub needs the acks, which show it the clocks of others and restore its local health. */
 static bool is_watched_closely(const struct kith_node *n, const struct kith_peer *p)
 {
@@ -45,6 +45,7 @@ static bool is_watched_closely(const struct kith_node *n, const struct kith_peer
 		return true;
 	return n->mesh->hubs > 0 && l->ping_due_at != KITH_NEVER &&
 	       kith_mesh_reach(n, p) == KITH_REACH_INBOUND && l->has_rhythm &&
+	       l->ping_gap_us > hub_cycle_us(n) - n->timing.period / 2 &&
 	       l->ping_gap_us < hub_cycle_us(n) + n->timing.period / 2;
 }
 
