@@ -39,7 +39,7 @@ static void a_laptop_adds_no_address(void)
 	start_rest(c);
 	keep_addresses(c, 1, 1, INNER);
 	assert_true(kith_node_is_behind_nat(cluster_node(c, 0), &c->nodes[1].mid));
-	assert_true(cluster_node(c, 1)->nat->rest_us >= 30 * S); /* its tests become rare */
+	assert_true(cluster_node(c, 1)->nat->rest_us >= 120 * S); /* its tests become rare */
 	cluster_free(&c);
 }
 

@@ -35,6 +35,11 @@ bool kith_addresses_have_result(const struct kith_nat *t)
 	return false;
 }
 
+struct kith_addr kith_addresses_outer(const struct kith_node *n)
+{
+	return kith_addresses_have_result(n->nat) ? n->nat->result.outer : (struct kith_addr){0};
+}
+
 void kith_addresses_renew_result(struct kith_nat *t, const struct kith_addr *inner)
 {
 	if (inner == NULL || kith_addresses_have_result(t))

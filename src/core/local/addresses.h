@@ -16,6 +16,8 @@ const struct kith_addr *kith_addresses_first_inner(const struct kith_nat *t, uin
 /* Returns whether t->result is about a present inner address. A host may lack that address for a
  * while, as before its first DHCP lease. */
 bool kith_addresses_have_result(const struct kith_nat *t);
+/* See kith_node_outer_address(). Returns family 0 without one. */
+struct kith_addr kith_addresses_outer(const struct kith_node *n);
 /* Unless the result holds, starts an empty one for that inner address. NULL changes nothing. */
 void kith_addresses_renew_result(struct kith_nat *t, const struct kith_addr *inner);
 /* Returns the result for a snapshot. */

@@ -54,11 +54,6 @@ void kith_nat_fini(struct kith_node *n)
 	kith_timer_fini(n, &n->nat->timer);
 }
 
-struct kith_addr kith_nat_outer(const struct kith_node *n)
-{
-	return kith_addresses_have_result(n->nat) ? n->nat->result.outer : (struct kith_addr){0};
-}
-
 void kith_nat_on_period(struct kith_node *n)
 {
 	if (n->nat->result.outer.family != 0) {
@@ -234,6 +229,14 @@ static void set_outer(struct kith_node *n, struct kith_addr outer, bool is_alone
 	kith_addresses_publish(n);
 }
 
+/* Each test costs a sync, and in a partial mesh a second failure is rarely due to loss. */
+static kith_us least_rest_us(const struct kith_node *n)
+{
+	if (kith_mesh_is_resting(n))
+		return partial_rest_us;
+	return kith_mesh_is_partial(n) && n->nat->rest_us > 0 ? 120 * KITH_SECOND : first_rest_us;
+}
+
 static void rest(struct kith_node *n)
 {
 	struct kith_nat *t = n->nat;
@@ -245,10 +248,8 @@ static void rest(struct kith_node *n)
 	}
 	memmove(t->witnesses, t->witnesses + 1, (t->witness_count - 1U) * sizeof(first));
 	t->witnesses[t->witness_count - 1] = first;
-	t->rest_us = kith_us_min(kith_us_max(REST_GROWTH * t->rest_us, first_rest_us),
+	t->rest_us = kith_us_min(kith_us_max(REST_GROWTH * t->rest_us, least_rest_us(n)),
 				 kith_mesh_is_partial(n) ? partial_rest_us : full_rest_us);
-	if (kith_mesh_is_resting(n)) /* each test costs a metered branch a sync */
-		t->rest_us = partial_rest_us;
 	enter(n, KITH_NAT_RESTING, kith_timer_jittered(n, t->rest_us));
 }
 
@@ -445,7 +446,8 @@ void kith_nat_on_seen(struct kith_node *n, const struct kith_stream *s, struct k
 	if (inner == NULL || s->local.family == 0 || !kith_join_is_seed_address(n, &s->addr))
 		return;
 	if (kith_addr_same_host(&seen, &s->local)) {
-		const struct kith_nat_witness w = {s->peer, s->addr, kith_nat_outer(n), false};
+		const struct kith_nat_witness w = {s->peer, s->addr, kith_addresses_outer(n),
+						   false};
 
 		if (is_full && t->is_restored && t->result.is_alone && w.outer.family != 0)
 			add_witness(n, s, &w); /* the outer address may have gone with the NAT */
@@ -473,8 +475,8 @@ static bool needs_address(const struct kith_node *n, const struct kith_stream *s
 	if (!kith_mesh_is_partial(n))
 		return n->nat->reached_at == KITH_NEVER &&
 		       (!n->nat->result.is_alone || n->nat->is_restored);
-	return kith_nat_outer(n).family == 0 && inner != NULL && kith_addr_is_private4(inner) &&
-	       !kith_addr_is_private4(&s->addr);
+	return kith_addresses_outer(n).family == 0 && inner != NULL &&
+	       kith_addr_is_private4(inner) && !kith_addr_is_private4(&s->addr);
 }
 
 /* Any member can name any address here, so a node with seeds considers only theirs. */

@@ -70,8 +70,6 @@ void kith_nat_fini(struct kith_node *n);
 void kith_nat_set_inner(struct kith_node *n, const struct kith_addr *addrs, size_t count);
 /* Call it before the first record, with the result from a snapshot. */
 void kith_nat_restore(struct kith_node *n, const struct kith_nat_result *result);
-/* See kith_node_outer_address(). Returns family 0 without one. */
-struct kith_addr kith_nat_outer(const struct kith_node *n);
 /* Call it once a period in a partial mesh, which may just have been a full one. */
 void kith_nat_on_period(struct kith_node *n);
 
