@@ -110,7 +110,8 @@ fi
 install_on b
 need "a gets dig" on a 'apt-get install --no-install-recommends bind9-dnsutils'
 steps=$(examples ../README.md Install | sed 's/10\.77\.0\.2/192.0.2.21/; s/10\.77\.0\.3/192.0.2.22/; s/root@/ops@/')
-eval "$steps"
+# A script is faster than a reader, so it waits for the service.
+eval "$(printf '%s\n' "$steps" | sed 's/kith dns/kith wait "service web>=1"; &/')"
 check "its lookup finds b" on a 'dig @127.0.0.1 -p 5486 +short web.service.kith.internal | grep -x 192.0.2.22'
 exported=:
 check "neither host has a signing key" on admin '

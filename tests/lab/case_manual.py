@@ -103,6 +103,8 @@ BEFORE = {
     "kith watch members tag:role=db": RECOVER,
     "kith register ssh": [("b", "python3 -m http.server -b :: 22 &"),
                           ("b", "until : </dev/tcp/127.0.0.1/22; do sleep 0.1; done")],
+    "kith services ssh": [("a", "kith wait 'service ssh>=1'")],
+    "kith dns web.service$": [("a", "kith wait 'service web>=1'")],
     "kith query kernel": until("kith query kernel"),
 }
 # Commands that a page shows for web-1, and tells the reader to repeat for these hosts.
@@ -148,6 +150,7 @@ ENDLESS = "kith services --all .*--on-change|kith watch|kith run|kith stats.*--e
 WAITS_FOR_NEXT = "kith wait 'member b failed'"
 OUTPUT = {
     "kith members$": r"\A.*\nalive +a .*\nalive +b .*\n(?!alive)",
+    "kith status --json . jq .*self": r"\Aa\n[0-9.]+:5484\n\Z",
     ".*kith why (b|db-3|web-3)": "refused",
     "kith ping db-3": "refused",
     "kith services api": "ejected .*:8081",
