@@ -20,14 +20,17 @@ def laptops_and_cloud_hosts(lab):
     places = {**{f"cloud-{number}": (cloud, number) for number in range(1, 5)}, "admin": (cloud, 9),
               "ann": (lab.net.home("192.168.1."), 20), "bob": (lab.net.home("192.168.1."), 31)}
     with reading(lab, LAPTOPS, places) as reader:
-        reader.read_for_both_laptops(before="kith wait")
+        reader.read_for_both_laptops(before="kith dns")
         reader.read()
+        reader.type("cloud-1", "kith status | sed -n '/cannot be a hub/p'; echo end", "end")
         reader.type("ann", "kith event stolen || echo refused", "...\nrefused")
         reader.steps = examples.transcript(PAGE, CONTINUED)
         reader.read()
         for laptop in "ann", "bob":
             reader.type(laptop, "kith status -v | grep -o '192.0.2.[1-4]:5484' | sort -u",
                         "192.0.2.3:5484\n192.0.2.4:5484")
+            reader.type(laptop, "kith members addr=192.0.2.3", "...\nalive cloud-3 ... direct")
+        reader.type("admin", "kith authority seeds", "192.0.2.3\n192.0.2.4")
         reader.type("cloud-3", "kith status --all", "healthy: 4 of 4 members are healthy\n...")
 
 
@@ -140,6 +143,9 @@ def a_fleet_of_branches(lab):
     with reading(lab, "A FLEET OF BRANCHES", places) as reader:
         reader.form(["hq-1", "hq-2"])
         reader.prepare("admin", "mv ../hq-1/prod.* . && export KITH_VIA=root@hq-1")
+        # The printer needs this right, as "Devices without kithd" says.
+        reader.steps = [(host, re.sub("^kith (authority pool|ticket)", r"\g<0> --external", command), shown)
+                        for host, command, shown in reader.steps]
         reader.read(before="kith register")
         for shop in shops:
             reader.prepare(shop, "kith join ../admin/shop.join && systemctl start kithd && kith wait ready")

@@ -46,7 +46,7 @@ def set_up_cluster(reader, omit=()):
     """Types the page's first example up to the start of the laptops, without the omitted commands."""
     recipe = reader.steps
     reader.steps = [step for step in examples.transcript(PAGE, LAPTOPS) if not step[1].startswith(omit)]
-    reader.read_for_both_laptops(before="kith wait")
+    reader.read_for_both_laptops(before="kith dns")
     reader.steps = recipe
     reader.prepare("bob", "mkdir www; echo bob >www/name; python3 -m http.server -d www 3000 &")
 
