@@ -146,8 +146,8 @@ host='admin'
 mkdir "$work/admin/etc/prometheus" "$work/systemd/srv/web"
 eval "$(examples kith-operations.7 MONITORING | sed 's/@web-2/@systemd/; /restart prometheus/d')"
 check "the alerts arrive" grep -q KithMemberFailed "$work/admin/etc/prometheus/kith.rules.yml"
-sed -n '/^#!.bin.sh/,${s/\\e/\\/; s/web-1 web-2 web-3/systemd/; p; /^done/q}' "$top_srcdir/man/kith-operations.7" \
-	>"$work/admin/root/deploy"
+sed -n '/^#!.bin.sh/,${s|kith -q|/usr/local/bin/&|; s/web-1 web-2 web-3/systemd/; p; /^done/q}' \
+	"$top_srcdir/man/kith-operations.7" >"$work/admin/root/deploy"
 check "the deployment script runs" on admin 'ssh ops@systemd sudo /usr/local/bin/kith register web:80; sh deploy 2'
 
 for host in systemd openrc; do
