@@ -22,7 +22,7 @@ def laptops_and_cloud_hosts(lab):
     with reading(lab, LAPTOPS, places) as reader:
         reader.read_for_both_laptops(before="kith dns")
         reader.read()
-        reader.type("cloud-1", "kith status | sed -n '/cannot be a hub/p'; echo end", "end")
+        reader.type("cloud-1", "kith status | sed -n '/ a hub/p'; echo end", "end")
         reader.type("ann", "kith event stolen || echo refused", "...\nrefused")
         reader.steps = examples.transcript(PAGE, CONTINUED)
         reader.read()

@@ -183,9 +183,10 @@ void kith_problem_of_first_host(struct kith_condition *s)
 		return;
 	kith_problem(s,
 		     KITH_PROBLEM(SEED_UNADVERTISED, .is_note = true,
-				  .hint = "if it is a seed behind NAT, set network.advertise to "
-					  "its public address and restart kithd"),
-		     "the first host advertises %s, which is no seed, so it cannot be a hub",
+				  .hint = "behind NAT, the next host shows it its address; if "
+					  "this note stays, set network.advertise to its public "
+					  "address and restart kithd"),
+		     "the first host advertises %s, which is no seed, so it is not a hub yet",
 		     kith_addr_print(&s->self.addrs[0], advertised, sizeof(advertised)));
 }
 
