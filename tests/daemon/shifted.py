@@ -34,8 +34,8 @@ def until(condition, within_s=PATIENCE_S):
 class Clock:
     def __init__(self, name):
         self.path = Path(name + ".clock").resolve()
-        self.path.write_bytes(bytes(8))
-        self.days = 0
+        self.path.touch()  # a running daemon may have mapped it, and would crash at an empty file
+        self.set(0)
 
     def set(self, days):
         self.days = days
