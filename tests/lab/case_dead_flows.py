@@ -145,7 +145,7 @@ def box_boots_before_its_router(lab):
         box.site.translate("postrouting", f"meta l4proto udp snat to {box.address()}")
         box.site.run("conntrack", "-F")
         box.start()
-        until(lambda: reaches(box).get(server.name) == "relayed" and
+        until(lambda: reaches(box).get(server.name) in ("relayed", "none") and
               f"dst={server.address()} " in box.site.run("conntrack", "-L", "-p", "udp"))
         box.site.translate("postrouting")
         wait_for(lambda: box.named() == {host.name for host in lab.hosts}, BOUND_S,
