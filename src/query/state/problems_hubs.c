@@ -183,7 +183,7 @@ void kith_problem_of_first_host(struct kith_condition *s)
 		return;
 	kith_problem(s,
 		     KITH_PROBLEM(SEED_UNADVERTISED, .is_note = true,
-				  .hint = "behind NAT, the next host shows it its address; if "
+				  .hint = "behind NAT, wait until the next host has joined; if "
 					  "this note stays, set network.advertise to its public "
 					  "address and restart kithd"),
 		     "the first host advertises %s, which is no seed, so it is not a hub yet",
