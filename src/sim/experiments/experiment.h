@@ -4,7 +4,7 @@
  * (cmd_experiment.c), and what the experiments share: sizes and seeds from the command line, samples,
  * progress.
  *
- * To add one: exp_<name>.c, a row in the table, its entry in man/kith-sim.1. The same seed gives the
+ * To add one: exp_<name>.c and a row in the table. The same seed gives the
  * same figures; what the host's clock says goes to the progress line alone.
  */
 #ifndef KITH_SIM_EXPERIMENT_H
