@@ -4,8 +4,6 @@
 
 #include "sim/world/hubs.h"
 
-#include "sim/world/hubs.h"
-
 /* --- a partial mesh -------------------------------------------------------------------------- */
 
 static void servers_add_their_outer_address(void)
