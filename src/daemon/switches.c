@@ -41,7 +41,8 @@ void kith_switches_configure(struct kith_daemon *d)
 
 static void look_at(struct kith_daemon *d, const struct kith_failover *list, struct kith_switch *s)
 {
-	const struct kith_failover_entry *used = kith_failover_choose(&d->directory, list, false);
+	const struct kith_failover_entry *used =
+		kith_failover_choose(&d->directory, list, false, KITH_FOR_ANSWER);
 	char entry[KITH_FAILOVER_TEXT_SIZE] = "", reason[2 * KITH_FAILOVER_TEXT_SIZE + 32];
 
 	if (used != NULL)

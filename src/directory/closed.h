@@ -10,8 +10,8 @@
  * 3. The instance is closed if all those ports are silent. A service on UDP drops TCP and works,
  *    so an instance of the service must also have accepted TCP, or the owner must be silent.
  *
- * grade.h omits a closed instance only from an answer that keeps a preferred one. The caller makes
- * the connections; an embedded member makes none.
+ * grade.h omits a closed instance only from an answer that keeps a preferred one, and not for a
+ * client on another host. The caller makes the connections; an embedded member makes none.
  */
 #ifndef KITH_DIRECTORY_CLOSED_H
 #define KITH_DIRECTORY_CLOSED_H

@@ -124,15 +124,23 @@ static bool matches(const void *ctx, const struct kith_offer *o)
 	       (f->tag[0] == '\0' || has_tag(&o->service, f->tag));
 }
 
-void kith_failover_select(struct kith_directory *d, const struct kith_failover_entry *e,
-			  bool only_passing, struct kith_failover_selection *f)
+static void select_for(struct kith_directory *d, const struct kith_failover_entry *e,
+		       bool only_passing, enum kith_purpose purpose,
+		       struct kith_failover_selection *f)
 {
 	*f = (struct kith_failover_selection){
-		.selection = {kith_failover_offers(d, e), matches, f, .only_passing = only_passing},
+		.selection = {kith_failover_offers(d, e), matches, f, .only_passing = only_passing,
+			      .purpose = purpose},
 		.zone = e != NULL ? kith_failover_zone(d, e) : "",
 		.tag = e != NULL ? e->tag : "",
 	};
 	kith_select(d, &f->selection);
+}
+
+void kith_failover_select(struct kith_directory *d, const struct kith_failover_entry *e,
+			  bool only_passing, struct kith_failover_selection *f)
+{
+	select_for(d, e, only_passing, KITH_FOR_ANSWER, f);
 }
 
 /* --- lists --- */
@@ -166,25 +174,27 @@ enum worth { EMPTY, FAILING_OPEN, STALE_DOUBTFUL, STALE, DOUBTFUL, PREFERRED };
 
 static enum worth worth_of(const struct kith_selection *s, const struct kith_offer *o)
 {
+	const enum kith_grade grade = kith_offer_grade_for(o, s->purpose);
+
 	if (s->is_fail_open)
 		return FAILING_OPEN;
-	if (kith_offer_grade(o) == KITH_GRADE_OUT)
+	if (grade == KITH_GRADE_OUT)
 		return kith_offer_has_doubt(o) ? STALE_DOUBTFUL : STALE;
-	return kith_offer_grade(o) == KITH_GRADE_PREFERRED ? PREFERRED : DOUBTFUL;
+	return grade == KITH_GRADE_PREFERRED ? PREFERRED : DOUBTFUL;
 }
 
 static enum worth best_of(struct kith_directory *d, const struct kith_failover_entry *e,
-			  bool only_passing)
+			  bool only_passing, enum kith_purpose purpose)
 {
 	const struct kith_memo_key key = {kith_bytes_of(e->service), kith_bytes_of(e->tag),
 					  kith_bytes_of(kith_failover_zone(d, e)),
-					  KITH_MEMO_FAILOVER, only_passing};
+					  KITH_MEMO_FAILOVER, 2u * purpose + only_passing};
 	enum worth best = EMPTY, *memo = kith_memo_find(d, &key);
 	struct kith_failover_selection f;
 
 	if (memo != NULL)
 		return *memo;
-	kith_failover_select(d, e, only_passing, &f);
+	select_for(d, e, only_passing, purpose, &f);
 	for (uint32_t i = 0; i < f.selection.range.count && best < PREFERRED; i++) {
 		const struct kith_offer *o = kith_range_offer(&f.selection.range, i);
 
@@ -197,14 +207,15 @@ static enum worth best_of(struct kith_directory *d, const struct kith_failover_e
 	return best;
 }
 
-const struct kith_failover_entry *
-kith_failover_choose(struct kith_directory *d, const struct kith_failover *list, bool only_passing)
+const struct kith_failover_entry *kith_failover_choose(struct kith_directory *d,
+						       const struct kith_failover *list,
+						       bool only_passing, enum kith_purpose purpose)
 {
 	const struct kith_failover_entry *chosen = NULL;
 	enum worth best = EMPTY;
 
 	for (uint32_t k = 0; k < list->count && best < PREFERRED; k++) {
-		const enum worth worth = best_of(d, &list->entries[k], only_passing);
+		const enum worth worth = best_of(d, &list->entries[k], only_passing, purpose);
 
 		if (worth > best) {
 			best = worth;

@@ -40,8 +40,10 @@ const struct kith_failover *kith_failover_find(const struct kith_directory *d,
  * Returns UINT64_MAX for an unknown name, so that no request waits for it. */
 uint64_t kith_failover_index(const struct kith_directory *d, struct kith_bytes name);
 /* Returns the first entry among those whose answer has the best grade, or NULL. */
-const struct kith_failover_entry *
-kith_failover_choose(struct kith_directory *d, const struct kith_failover *list, bool only_passing);
+const struct kith_failover_entry *kith_failover_choose(struct kith_directory *d,
+						       const struct kith_failover *list,
+						       bool only_passing,
+						       enum kith_purpose purpose);
 
 /* Returns all instances of the entry's service; none if `e` is NULL. */
 struct kith_offer_range kith_failover_offers(const struct kith_directory *d,

@@ -82,6 +82,30 @@ def a_forgotten_firewall(lab):
                  "it returns when the firewall opens")
 
 
+def a_client_on_another_host(lab):
+    viewer, good, walled = lab.hosts
+
+    def dig(client, name, *options):
+        return sorted(client.run("dig", f"@{viewer.address('4')}", "-p5486", "+short", *options,
+                                 f"{name}.kith.internal").split())
+
+    viewer.stop()
+    with open(viewer.conf, "a", encoding="utf-8") as conf:
+        conf.write("[failover.site]\ntry = pages tag=near\ntry = pages\n")
+    viewer.start("-o", "dns.listen=0.0.0.0:5486")
+    until(lab.recover)
+    firewall(walled, f"ip saddr {good.address('4')} accept")
+    with service("pages", 82, good, walled):
+        walled.kith("register", "pages:82", "--tag", "near")
+        wait_for(lambda: dig(viewer, "pages.service") == addresses(good), BOUND_S,
+                 "the name server's own programs lose the instance that is closed to it")
+        check("and their failover list moves on", dig(viewer, "site.query") == addresses(good))
+        for transport in "+notcp", "+tcp":
+            check(f"a client on another host keeps that instance, with {transport}",
+                  dig(good, "pages.service", transport) == addresses(good, walled))
+        check("and its failover list stays there", dig(good, "site.query") == addresses(walled))
+
+
 def a_list_over_a_slow_and_lossy_path(lab):
     viewer, good, walled = lab.hosts
     firewall(good, "tcp dport 80 accept")
@@ -104,4 +128,5 @@ def a_list_over_a_slow_and_lossy_path(lab):
 
 
 run(scene([a_forgotten_firewall], hosts=3),
+    scene([a_client_on_another_host], hosts=3, families="4"),
     scene([a_list_over_a_slow_and_lossy_path], hosts=3, families="4"))

@@ -26,7 +26,7 @@ static uint32_t write_instances(struct kith_request *r, const struct kith_failov
 static void write_list(struct kith_request *r, const struct kith_failover *list)
 {
 	const struct kith_failover_entry *used =
-		kith_failover_choose(r->s->host.directory, list, false);
+		kith_failover_choose(r->s->host.directory, list, false, KITH_FOR_ANSWER);
 	char text[KITH_FAILOVER_TEXT_SIZE];
 	struct kith_writer *w = &r->w;
 
@@ -82,7 +82,7 @@ void kith_services_failover(struct kith_request *r)
 		kith_reply_no_memory(r);
 		return;
 	}
-	used = kith_failover_choose(r->s->host.directory, list, false);
+	used = kith_failover_choose(r->s->host.directory, list, false, KITH_FOR_ANSWER);
 	if (used != NULL && kith_wait_for_service(r, kith_bytes_of(used->service)))
 		return;
 	kith_reply_ok(r);

@@ -273,18 +273,18 @@ static void a_list_uses_its_first_working_entry(void **state)
 	web[0].health = KITH_SERVICE_WARNING;
 	web[1].tags = bytes("\x91\xa2v2");
 	assert_string_equal(answer(), "abc");
-	assert_ptr_equal(kith_failover_choose(&d, &list, false), &list.entries[1]);
-	assert_ptr_equal(kith_failover_choose(&d, &list, true), &list.entries[2]);
+	assert_ptr_equal(kith_failover_choose(&d, &list, false, KITH_FOR_ANSWER), &list.entries[1]);
+	assert_ptr_equal(kith_failover_choose(&d, &list, true, KITH_FOR_ANSWER), &list.entries[2]);
 	report(0, "xxxxx");
 	report(1, "xxxxx"); /* held */
 	assert_string_equal(answer(), "bc");
-	assert_ptr_equal(kith_failover_choose(&d, &list, false), &list.entries[3]);
+	assert_ptr_equal(kith_failover_choose(&d, &list, false, KITH_FOR_ANSWER), &list.entries[3]);
 	report(2, "xxxxx");
 	assert_string_equal(answer(), "bc");
-	assert_ptr_equal(kith_failover_choose(&d, &list, false), &list.entries[1]);
+	assert_ptr_equal(kith_failover_choose(&d, &list, false, KITH_FOR_ANSWER), &list.entries[1]);
 	node->service_count = 0;
 	assert_string_equal(answer(), "");
-	assert_null(kith_failover_choose(&d, &list, false));
+	assert_null(kith_failover_choose(&d, &list, false, KITH_FOR_ANSWER));
 }
 
 static void bad_entries_are_refused(void **state)

@@ -291,7 +291,7 @@ static void execute_query(struct kith_http_call *c)
 	if (!kith_consul_ask_read(&ask, c, &health_row) ||
 	    !kith_consul_ask_is_due(&ask, kith_failover_index(d, c->params[0])))
 		return;
-	used = kith_failover_choose(d, list, ask.only_passing);
+	used = kith_failover_choose(d, list, ask.only_passing, KITH_FOR_ANSWER);
 	if (used != NULL && awaits_tests(c, kith_bytes_of(used->service)))
 		return;
 	kith_failover_select(d, used, ask.only_passing, &f);

@@ -111,10 +111,14 @@ struct kith_dns_client {
 	bool may_forward;
 	bool may_await_tests; /* see kith_families_look_up() */
 	bool may_lack_ipv4;   /* it is on another host, or asks through libnss_kith; see targets.h */
+	bool has_own_paths;   /* see kith_dns_is_elsewhere() */
 };
 
 /* Returns true unless a query from this address comes from this host. */
 bool kith_dns_is_remote(const struct kith_dns *dns, const struct kith_addr *source);
+/* Returns whether the source is neither loopback nor an address of this member, in either family. Such a
+ * client may reach a port that is closed to this host. */
+bool kith_dns_is_elsewhere(const struct kith_dns *dns, const struct kith_addr *source);
 
 enum kith_dns_outcome {
 	KITH_DNS_ANSWERED,
