@@ -16,6 +16,29 @@ static void servers_add_their_outer_address(void)
 	cluster_free(&c);
 }
 
+static bool is_seen_as_added(struct cluster *c, void *addr)
+{
+	return kith_node_is_added_address(cluster_node(c, 0), &c->nodes[1].mid, addr);
+}
+
+static bool is_seen_as_given(struct cluster *c, void *addr)
+{
+	return !is_seen_as_added(c, addr);
+}
+
+static void others_know_a_found_address_from_a_given_one(void)
+{
+	struct cluster *c = with_two_clouds(true);
+	struct kith_addr both[] = {cluster_addr(c, 1), outer_of(1)};
+
+	cluster_wait(c, weather->within_us, is_seen_as_added, &both[1], "the record has the mark");
+	assert_false(is_seen_as_added(c, &both[0]));
+	assert_int_equal(kith_node_advertise(cluster_node(c, 1), cluster_clock(c, 1), both, 2), 0);
+	cluster_wait(c, weather->within_us, is_seen_as_given, &both[1], "the mark ends");
+	wait_addresses(c, 1, BOTH);
+	cluster_free(&c);
+}
+
 static void the_first_hub_finds_its_address_without_hairpin_nat(void)
 {
 	struct cluster *c = with_seeds(true, 1, 2);
@@ -169,6 +192,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		SCENE(servers_add_their_outer_address),
+		SCENE(others_know_a_found_address_from_a_given_one),
 		SCENE(the_first_hub_finds_its_address_without_hairpin_nat),
 		SCENE(a_laptop_adds_no_address),
 		CALM_SCENE(a_metered_branch_repeats_its_test_only_hourly),

@@ -22,6 +22,7 @@ struct kith_node {
 	enum kith_reach reach; /* of every member */
 	uint32_t relayed;      /* the exceptions, as one bit for each of the first members */
 	bool lacks_hub, are_peers_hubs;
+	struct kith_addr added; /* for kith_node_is_added_address(), of every member */
 	enum kith_expedited expedited; /* of every name */
 	struct kith_why whys[FAKE_WHYS]; /* of the member `why_of` */
 	uint32_t why_count, why_of;

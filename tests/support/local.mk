@@ -15,7 +15,8 @@ check_LTLIBRARIES += libkith_fakenode.la libkith_rpcclient.la
 libkith_fakenode_la_SOURCES = \
 	%D%/fake_broadcast.c \
 	%D%/fake_node.c \
-	%D%/fake_node.h
+	%D%/fake_node.h \
+	%D%/fake_node_mesh.c
 libkith_rpcclient_la_SOURCES = \
 	%D%/omit.h \
 	%D%/rpc_client.c \

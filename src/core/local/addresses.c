@@ -103,7 +103,7 @@ void kith_addresses_publish(struct kith_node *n)
 {
 	const struct kith_nat *t = n->nat;
 	const bool holds = kith_addresses_have_result(t);
-	const uint8_t mark = holds && t->result.is_marked ? KITH_MEMBER_BEHIND_NAT : 0;
+	uint8_t marks = holds && t->result.is_marked ? KITH_MEMBER_BEHIND_NAT : 0;
 	struct kith_member_body *body = &n->own->body, next = *body;
 	uint8_t count = t->inner_count;
 	bool has_moved;
@@ -114,7 +114,11 @@ void kith_addresses_publish(struct kith_node *n)
 	    !kith_addr_is_among(&t->result.outer, t->inner, count))
 		count = add_outer(t, next.addrs);
 	kith_member_body_count_addrs(&next, count);
-	next.profile = (uint8_t)((body->profile & ~KITH_MEMBER_BEHIND_NAT) | mark);
+	if (count > t->inner_count && !t->result.is_alone)
+		marks |= KITH_MEMBER_ADDS_OUTER;
+	next.profile =
+		(uint8_t)((body->profile & ~(KITH_MEMBER_BEHIND_NAT | KITH_MEMBER_ADDS_OUTER)) |
+			  marks);
 	if (next.profile == body->profile &&
 	    kith_addrs_eq(next.addrs, count, body->addrs, kith_member_body_all_addrs(body)))
 		return;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/local/addresses.h: writes the addresses of the local member record, and its mark for NAT.
+ * core/local/addresses.h: writes the addresses of the local member record, and its marks for NAT.
  *
  * The host supplies the inner addresses, and core/local/nat.h the outer one.
  */
@@ -26,7 +26,7 @@ struct kith_nat_result kith_addresses_kept_result(const struct kith_nat *t);
 bool kith_addresses_is_taken(const struct kith_node *n, const struct kith_addr *addr);
 /* Returns whether an inner address is that of a seed. */
 bool kith_addresses_have_seed(const struct kith_node *n);
-/* Signs a new record if its addresses or its mark change. */
+/* Signs a new record if its addresses or its marks change. */
 void kith_addresses_publish(struct kith_node *n);
 
 #endif
