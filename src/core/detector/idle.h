@@ -5,6 +5,7 @@
  *
  * A node keeps one connection to its first observer. The kernel closes it when either process dies,
  * and the other end then probes at once. The close itself is no evidence.
+ * Further dials of the same process back off, so a firewall that closes idle connections costs little.
  */
 #ifndef KITH_CORE_IDLE_H
 #define KITH_CORE_IDLE_H

@@ -6,6 +6,10 @@
  * A different digest over there usually means that news is under way, or that another repairer is
  * at work. So the node pings that member again, and synchronises once neither digest has moved.
  * The first repairer of a zone that returns from an outage does not wait.
+ *
+ * During a partition, every host dials its seeds and the failed members. If a known member of another
+ * zone answers at its usual address, such a dial ends with the handshake and starts a probe. The
+ * records that the sides have missed thus cross once, not once for each host.
  */
 #ifndef KITH_CORE_BORDER_H
 #define KITH_CORE_BORDER_H

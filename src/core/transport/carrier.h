@@ -5,6 +5,9 @@
  *
  * The origin sends the copy. Its next members on the ring are its backups: a moment later, each
  * announces the news to a random far member, which fetches it if the copy has not spread there.
+ *
+ * All those receivers may withhold the news. So some nodes of the zone remember its last service and
+ * its last event, and announce them once more to a far member whose digest still differs.
  */
 #ifndef KITH_CORE_CARRIER_H
 #define KITH_CORE_CARRIER_H
