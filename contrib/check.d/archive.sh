@@ -144,7 +144,8 @@ need "and under systemd" on systemd 'systemctl enable --now web'
 # The commands of kith-operations(7), with RHEL's path for sudo.
 host='admin'
 mkdir "$work/admin/etc/prometheus" "$work/systemd/srv/web"
-eval "$(examples kith-operations.7 MONITORING | sed 's/@web-2/@systemd/; /restart prometheus/d')"
+eval "$(examples kith-operations.7 MONITORING |
+	sed 's/@web-2/@systemd/; s|sudo kith|sudo /usr/local/bin/kith|; /restart prometheus/d')"
 check "the alerts arrive" grep -q KithMemberFailed "$work/admin/etc/prometheus/kith.rules.yml"
 sed -n '/^#!.bin.sh/,${s|kith -q|/usr/local/bin/&|; s/web-1 web-2 web-3/systemd/; p; /^done/q}' \
 	"$top_srcdir/man/kith-operations.7" >"$work/admin/root/deploy"

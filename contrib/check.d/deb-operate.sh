@@ -162,7 +162,9 @@ need "a program listens on port 8080 of web-2, with IPv4 only" on web-2 'systemd
 import socket
 server = socket.create_server((\"\", 8080))
 while True: server.accept()[0].close()"'
-follow kith-operations.7 'SERVICES AND DNS'
+follow kith-operations.7 'SERVICES AND DNS' 'kith register\|apt install'
+need "web-3 learns of the service" on web-3 'kith wait "service api>=1"'
+follow kith-operations.7 'SERVICES AND DNS' getent
 check "a client connects to every address of that service" on web-3 'python3 -c "
 import socket
 for *_, address in socket.getaddrinfo(\"api.service.kith.internal\", 8080):
@@ -214,12 +216,14 @@ check "its successor has only live seeds" on web-7 '
 	grep "^seed = 192.0.2.2$" /var/lib/kith/cluster.join; not grep "^seed = 192.0.2.1\>" /var/lib/kith/cluster.join'
 check "an existing member has them too" on web-3 'grep -x "seed = 192.0.2.11" /var/lib/kith/cluster.join'
 check "the dead host degrades the cluster" on db-1 'kith wait "member web-1 failed"; not kith status'
+need "web-2 has declared it failed too" on web-2 'kith wait "member web-1 failed"'
 follow kith-operations.7 'REMOVING A DEAD HOST'
 for host in web-2 web-3 web-4 web-7 db-1; do
 	check "$host is healthy, with five members" until_true on "$host" '
 		kith status; test "$(kith members --all --plain | wc -l)" = 5'
 done
-follow kith-operations.7 'RETIRING A HOST' 'kith leave\|kith wait'
+follow kith-operations.7 'RETIRING A HOST' 'kith leave'
+need "web-2 sees it leave" on web-2 'kith wait "member web-7 left"'
 check "that host can return" on web-7 'kith leave --undo; systemctl start kithd'
 check "and is alive again" on web-2 'kith wait "member web-7 alive"'
 follow kith-operations.7 'RETIRING A HOST'
