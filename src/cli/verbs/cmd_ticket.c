@@ -206,7 +206,7 @@ const struct kith_verb kith_verb_ticket = {
 		"--service, the ticket is like a shared password: anyone who has it can join as\n"
 		"any host. Its hosts send no events or queries without --events or --queries.\n"
 		"With a pool's file as --authority, the hosts outlive the ticket, and have the\n"
-		"pool's rights.",
+		"pool's rights, except that external addresses need --external here too.",
 	.example = "--name 'job-*' --service web --ttl 1d >job.join",
 	.flags = kith_ticket_flags,
 	.run = kith_cmd_ticket,
