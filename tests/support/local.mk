@@ -4,6 +4,7 @@
 
 check_LTLIBRARIES += libkith_support.la
 libkith_support_la_SOURCES = \
+	%D%/stand_in.h \
 	%D%/tmpdir.c \
 	%D%/tmpdir.h \
 	%D%/vectors.c \

@@ -4,6 +4,7 @@
 #include "base/addr.h"
 #include "base/rng.h"
 #include "host/port_choice.h"
+#include "support/stand_in.h"
 #include <kith/mesh.h>
 #include <string.h>
 #include <setjmp.h>
@@ -50,11 +51,6 @@ static struct kith_member member_of(const struct kith_mid *mid)
 	memcpy(&i, mid, sizeof i);
 	return member(i);
 }
-
-#define STAND_IN(type, name, ...)                                                                  \
-	type __wrap_##name(__VA_ARGS__);                                                           \
-	type __wrap_##name(__VA_ARGS__)
-#pragma GCC diagnostic ignored "-Wunused-parameter"
 
 STAND_IN(enum kith_mesh, kith_node_mesh, const struct kith_node *n)
 {

@@ -6,6 +6,7 @@
 #include "host/advertise.h"
 #include "host/lookup.h"
 #include "host/seeds.h"
+#include "support/stand_in.h"
 #include <kith/mesh.h>
 #include <netdb.h>
 #include <string.h>
@@ -24,11 +25,6 @@ static struct world {
 	const char *answer; /* 4 and 6 for the families, and L for a loopback address */
 	struct kith_seeder *seeder;
 } w;
-
-#define STAND_IN(type, name, ...)                                                                  \
-	type __wrap_##name(__VA_ARGS__);                                                           \
-	type __wrap_##name(__VA_ARGS__)
-#pragma GCC diagnostic ignored "-Wunused-parameter"
 
 STAND_IN(kith_us, kith_clock_now, void)
 {

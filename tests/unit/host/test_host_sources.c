@@ -3,6 +3,7 @@
 #include <config.h>
 #include "base/addr.h"
 #include "host/sources.h"
+#include "support/stand_in.h"
 #include <kith/mesh.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,11 +25,6 @@ static struct world {
 	unsigned lookups;
 	struct kith_sources *sources;
 } w;
-
-#define STAND_IN(type, name, ...)                                                                  \
-	type __wrap_##name(__VA_ARGS__);                                                           \
-	type __wrap_##name(__VA_ARGS__)
-#pragma GCC diagnostic ignored "-Wunused-parameter"
 
 STAND_IN(enum kith_mesh, kith_node_mesh, const struct kith_node *n)
 {

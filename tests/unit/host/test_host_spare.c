@@ -3,6 +3,7 @@
 #include <config.h>
 #include "base/addr.h"
 #include "host/spare.h"
+#include "support/stand_in.h"
 #include <kith/mesh.h>
 #include <string.h>
 #include <setjmp.h>
@@ -35,11 +36,6 @@ static struct kith_member member(uint32_t i)
 	memcpy(&m.mid, &i, sizeof i);
 	return m;
 }
-
-#define STAND_IN(type, name, ...)                                                                  \
-	type __wrap_##name(__VA_ARGS__);                                                           \
-	type __wrap_##name(__VA_ARGS__)
-#pragma GCC diagnostic ignored "-Wunused-parameter"
 
 STAND_IN(enum kith_mesh, kith_node_mesh, const struct kith_node *n)
 {
