@@ -95,6 +95,42 @@ static void only_a_lone_hub_has_turns_for_a_quick_branch_behind_nat(void **state
 	assert_true(has_turn(c));
 }
 
+static void hubs_that_are_half_of_the_members_have_turns_for_all(void **state)
+{
+	(void)state;
+	for (uint32_t branches = HUBS; branches <= HUBS + 1; branches++) {
+		struct cluster *c = mesh_running(HUBS, 0, branches);
+		uint32_t omitted = 0;
+
+		for (uint32_t i = ANN; i < c->count; i++)
+			omitted += kith_mesh_probe_target(cluster_node(c, HUB), mesh_peer(c, HUB, i)) !=
+				   mesh_peer(c, HUB, i);
+		assert_int_equal(omitted > 0, branches > HUBS);
+		cluster_free(&c);
+	}
+}
+
+/* The probe timeout is 200 ms. The slack and the rest of the hub's timer each take a quarter. */
+static void a_hub_soon_misses_the_ping_of_a_branch_that_it_does_not_probe(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, MANY);
+
+	(void)state;
+	cluster_run(c, MANY * S);
+	for (uint32_t i = ANN; i < c->count; i++) {
+		const uint64_t before = rounds_of(c, HUB, HUB + 1, KITH_CAUSE_WATCH);
+
+		mesh_wait_sent(c, i, cluster_addr(c, HUB), 4 * S);
+		cluster_run(c, 2 * ONE_WAY);
+		cluster_cut(c, i, HUB);
+		cluster_run(c, HUBS * S + 100 * MS);
+		assert_int_equal(rounds_of(c, HUB, HUB + 1, KITH_CAUSE_WATCH), before + 1);
+		cluster_heal(c);
+		cluster_run(c, S);
+	}
+	cluster_free(&c);
+}
+
 static void a_hub_measures_the_round_trip_to_each_branch(void **state)
 {
 	struct cluster *c = mesh_running(HUBS, 0, MANY);
@@ -564,6 +600,8 @@ int main(void)
 		cmocka_unit_test(an_early_ping_makes_the_next_one_no_more_urgent),
 		cmocka_unit_test(a_slow_branch_gets_little_more_than_keepalives),
 		cmocka_unit_test(only_a_lone_hub_has_turns_for_a_quick_branch_behind_nat),
+		cmocka_unit_test(hubs_that_are_half_of_the_members_have_turns_for_all),
+		cmocka_unit_test(a_hub_soon_misses_the_ping_of_a_branch_that_it_does_not_probe),
 		cmocka_unit_test(a_hub_measures_the_round_trip_to_each_branch),
 		cmocka_unit_test(a_hub_fetches_the_events_of_a_branch_that_it_does_not_probe),
 		cmocka_unit_test(a_branch_pings_only_the_failed_members_that_it_has_reached),

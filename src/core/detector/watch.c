@@ -7,7 +7,7 @@
 #include "core/detector/rounds.h"
 #include "core/mesh/mesh.h"
 
-/* The timer rests for a probe timeout, so that a hub does not walk the members for each branch. */
+/* The timer rests between its runs, so that a hub does not walk the members for each branch. */
 void kith_watch_on_timer(struct kith_node *n, void *owner)
 {
 	kith_us next_at = KITH_NEVER;
@@ -24,7 +24,7 @@ void kith_watch_on_timer(struct kith_node *n, void *owner)
 	}
 	if (next_at != KITH_NEVER)
 		kith_timer_set(n, &n->period->watch,
-			       kith_us_max(next_at, n->now + n->timing.probe_timeout));
+			       kith_us_max(next_at, n->now + kith_mesh_least_slack_us(n)));
 }
 
 void kith_watch_on_period(struct kith_node *n)

@@ -34,16 +34,22 @@ static kith_us hub_cycle_us(const struct kith_node *n)
 	return (n->mesh->hubs + 1) * n->timing.period;
 }
 
-/* Returns whether this hub would learn nothing from a regular probe of p. Probes find the death of
- * a branch with another period earlier, and test the path to a member that answers can name.
- * A lone hub needs the acks, which show it the clocks of others and restore its local health. */
+/* A lone hub needs the acks, which show it the clocks of others and restore its local health. If
+ * half of the members are hubs, their probes are so frequent that they find a death first. */
+static bool may_omit_probes(const struct kith_node *n)
+{
+	return n->mesh->hubs > 0 && 2 * (n->mesh->hubs + 1) < n->mesh->neighbours_up;
+}
+
+/* Returns whether the pings of p replace this hub's regular probes. Probes find the death of a
+ * branch with another period earlier, and test the path to a member that answers can name. */
 static bool is_watched_closely(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_mesh_link *l = kith_mesh_link(n, p);
 
 	if (kith_mesh_expects_beat(n, p))
 		return true;
-	return n->mesh->hubs > 0 && l->ping_due_at != KITH_NEVER &&
+	return may_omit_probes(n) && l->ping_due_at != KITH_NEVER &&
 	       kith_mesh_reach(n, p) == KITH_REACH_INBOUND && l->has_rhythm &&
 	       l->ping_gap_us > hub_cycle_us(n) - n->timing.period / 2 &&
 	       l->ping_gap_us < hub_cycle_us(n) + n->timing.period / 2;
@@ -185,6 +191,18 @@ struct kith_peer *kith_mesh_next_hub(struct kith_node *n)
 
 /* --- at a hub -------------------------------------------------------------------------------- */
 
+kith_us kith_mesh_least_slack_us(const struct kith_node *n)
+{
+	return n->timing.probe_timeout / 4;
+}
+
+/* Returns how late a ping of p may be. A regular probe would sometimes find a death before the ping
+ * is missed, so a branch without those probes gets less slack. */
+static kith_us slack_us(const struct kith_node *n, const struct kith_peer *p)
+{
+	return is_watched_closely(n, p) ? kith_mesh_least_slack_us(n) : n->timing.probe_timeout;
+}
+
 /* The last two gaps between its pings show the branch's period, which may be longer than the hub's.
  * The shorter gap counts, because the other may include an absence. No ping is due before all hubs
  * have had their turn. Another hub needs no watching, because the branches ping it. */
@@ -201,11 +219,12 @@ void kith_mesh_on_ping(struct kith_node *n, const struct kith_peer *p)
 	if (l->pinged_at != KITH_NEVER) {
 		const kith_us gap_us = n->now - l->pinged_at;
 
-		l->ping_due_at = n->now + n->timing.probe_timeout +
-				 kith_us_max(least_us, kith_us_min(gap_us, l->ping_gap_us));
+		l->ping_due_at =
+			n->now + kith_us_max(least_us, kith_us_min(gap_us, l->ping_gap_us));
 		l->has_rhythm = kith_us_max(gap_us - l->ping_gap_us, l->ping_gap_us - gap_us) <
 				n->timing.period / 2;
 		l->ping_gap_us = gap_us;
+		l->ping_due_at += slack_us(n, p);
 	}
 	l->pinged_at = n->now;
 }
