@@ -185,9 +185,9 @@ static void a_branch_greets_less_often_the_longer_a_path_is_closed(void **state)
 		mesh_settle(c);
 		cluster_run(c, closed_us);
 		if (closed_us > 100 * S)
-			assert_in_range(mesh_sent(c, 2, cluster_addr(c, 1), 640 * S), 5, 12);
+			assert_in_range(mesh_sent(c, 2, cluster_addr(c, 1), 120 * S), 8, 12);
 		cluster_heal(c);
-		mesh_wait_reach(c, 2, 1, KITH_REACH_DIRECT, closed_us > 100 * S ? 129 * S : 11 * S);
+		mesh_wait_reach(c, 2, 1, KITH_REACH_DIRECT, closed_us > 100 * S ? 13 * S : 11 * S);
 		cluster_free(&c);
 	}
 }
