@@ -160,6 +160,45 @@ static void a_hub_fetches_the_events_of_a_branch_that_it_does_not_probe(void **s
 	cluster_free(&c);
 }
 
+/* The other hubs release the hub, so only the branches have anything to report. */
+static void a_hub_learns_of_its_quarantine_from_branches_that_it_does_not_probe(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, 8);
+	struct kith_feedback feedback;
+
+	(void)state;
+	for (int flap = 0; flap < 4; flap++) {
+		cluster_crash(c, HUB);
+		cluster_wait_status_everywhere(c, HUB, KITH_STATUS_FAILED, 20 * S);
+		mesh_settle(c);
+	}
+	for (uint32_t i = HUB + 1; i < HUBS; i++)
+		assert_int_equal(kith_node_release(cluster_node(c, i), cluster_clock(c, i),
+						   &c->nodes[HUB].mid),
+				 0);
+	cluster_run(c, 60 * S);
+	assert_true(kith_flap_is_quarantined(mesh_peer(c, ANN, HUB)));
+	kith_node_feedback(cluster_node(c, HUB), &feedback);
+	assert_true(feedback.quarantined);
+	cluster_free(&c);
+}
+
+static void a_hub_learns_that_a_branch_cannot_connect_to_it(void **state)
+{
+	struct cluster *c = mesh_running(HUBS, 0, 8);
+	uint64_t token;
+
+	(void)state;
+	cluster_stall(c, ANN, HUB);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(cluster_ping(c, ANN, HUB, &token), 0);
+		cluster_run(c, 6 * S);
+	}
+	assert_non_null(kith_symptom_find(cluster_node(c, HUB), &c->nodes[ANN].mid,
+					  KITH_SYMPTOM_NO_TCP_THERE));
+	cluster_free(&c);
+}
+
 static void a_branch_pings_only_the_failed_members_that_it_has_reached(void **state)
 {
 	struct cluster *c = mesh_running(1, 1, 8);
@@ -604,6 +643,8 @@ int main(void)
 		cmocka_unit_test(a_hub_soon_misses_the_ping_of_a_branch_that_it_does_not_probe),
 		cmocka_unit_test(a_hub_measures_the_round_trip_to_each_branch),
 		cmocka_unit_test(a_hub_fetches_the_events_of_a_branch_that_it_does_not_probe),
+		cmocka_unit_test(a_hub_learns_of_its_quarantine_from_branches_that_it_does_not_probe),
+		cmocka_unit_test(a_hub_learns_that_a_branch_cannot_connect_to_it),
 		cmocka_unit_test(a_branch_pings_only_the_failed_members_that_it_has_reached),
 		cmocka_unit_test(a_branch_greets_less_often_the_longer_a_path_is_closed),
 		cmocka_unit_test(a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good),

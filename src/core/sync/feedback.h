@@ -7,6 +7,7 @@
  *   core/local/nat.h acts on that report. The others are for diagnosis only.
  * - An ack to a quarantined member is followed by `quarantined`.
  * - An ack to a member that accepts no connections is followed by `no_tcp`.
+ * - A branch also sends those two notices in reply to the ack of a hub.
  * - A peer that does not know the cluster key closes the stream after the first message.
  */
 #ifndef KITH_CORE_FEEDBACK_H
@@ -26,7 +27,7 @@ struct kith_feedback_state {
 bool kith_feedback_seen(const struct kith_node *n, const struct kith_stream *s, struct kith_msg *m);
 /* Handles `seen`. Returns false if it is malformed. */
 bool kith_feedback_on_seen(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m);
-/* Adds `quarantined` and `no_tcp` behind an ack, if they apply to the receiver. */
+/* Adds `quarantined` and `no_tcp` to a packet, if they apply to the receiver. */
 void kith_feedback_add_notices(const struct kith_node *n, struct kith_packet *pk);
 /* Records whether `by` quarantines the local node. */
 void kith_feedback_on_quarantine(struct kith_node *n, const struct kith_peer *by, bool is_on);
