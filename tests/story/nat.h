@@ -16,9 +16,10 @@ struct weather {
 	kith_us within_us; /* for any one step */
 };
 
+/* Loss can fail two tests, and in a partial mesh the third one comes about two minutes later. */
 static const struct weather weathers[] = {{"calm", ONE_WAY, 0, 15 * S},
 					  {"a round trip of 2 s", 1 * S, 0, 120 * S},
-					  {"10 % loss", ONE_WAY, 100000, 120 * S}};
+					  {"10 % loss", ONE_WAY, 100000, 180 * S}};
 static const struct weather *weather = weathers;
 static uint64_t seed = 1;
 
