@@ -60,6 +60,26 @@ static inline struct cluster *mesh_running(uint32_t hubs, uint32_t servers, uint
 	return mesh_settle(mesh_new(hubs, servers, laptops));
 }
 
+/* Counts the rounds that the hosts from `first` to before `end` have started for that cause. */
+static inline uint64_t mesh_rounds(struct cluster *c, uint32_t first, uint32_t end,
+				   enum kith_round_cause cause)
+{
+	uint64_t sum = 0;
+
+	for (uint32_t i = first; i < end; i++)
+		sum += cluster_node(c, i)->round_queue->started[cause];
+	return sum;
+}
+
+/* The hosts from `first` on have this period. */
+static inline struct cluster *mesh_with_period(struct cluster *c, uint32_t first, kith_us period_us)
+{
+	for (uint32_t i = 0; i < first; i++)
+		mesh_start(c, i);
+	c->opts.timing.period = period_us;
+	return mesh_settle(c);
+}
+
 static inline struct kith_peer *mesh_peer(struct cluster *c, uint32_t at, uint32_t who)
 {
 	return kith_peer_find(cluster_node(c, at), &c->nodes[who].mid);
