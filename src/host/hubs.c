@@ -172,7 +172,8 @@ bool kith_hubs_are_stored(const struct kith_idfile *id, const struct kith_state 
 	struct kith_hubs_file f;
 	const bool are_stored =
 		id->hubs.len > 0 ||
-		(state != NULL && kith_hubs_file_read(state, &f, &ignored) == KITH_FILE_OK);
+		(state != NULL && kith_hubs_file_read(state, &f, &ignored) == KITH_FILE_OK &&
+		 kith_hub_list_is_converted(&f.newest));
 
 	kith_report_clear(&ignored);
 	return are_stored;

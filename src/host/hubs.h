@@ -67,7 +67,8 @@ void kith_hubs_offer(struct kith_hubs *h, const struct kith_idfile *id);
 void kith_hubs_tick(struct kith_hubs *h);
 
 /* Returns whether a member's files have signed hubs, which select the partial mesh unless a setting
- * chooses the mesh. `state` may be NULL. */
+ * chooses the mesh. The state file counts only with the list of a conversion, because it outlasts a
+ * return to a full mesh. `state` may be NULL. */
 bool kith_hubs_are_stored(const struct kith_idfile *id, const struct kith_state *state);
 /* Adds the seeds and hubs of a member's files. `state` may be NULL. */
 void kith_hubs_add_stored(struct kith_seeds_list *to, const struct kith_idfile *id,

@@ -16,6 +16,9 @@ declares() { # VIEWER MEMBER ABSENCE
 
 # Only the state file holds the hubs now.
 sed -i '/^# partial-mesh/d; /^seed = /d' laptop/cluster.join
+start laptop
+check "that file alone selects no partial mesh" test "$(ask laptop status --json | jq '.seeds | length')" -eq 0
+stop laptop
 start laptop -o network.mesh=partial
 check "the state file has the hubs" until_true has_signed_hubs laptop
 start hub
