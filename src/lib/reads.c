@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The calls that read a node; none changes anything, so what they lend stays valid. */
 #include "core/ingest/renew.h"
+#include "core/members/isolation.h"
 #include "core/node/node.h"
 #include "wire/record.h"
 #include <string.h>
@@ -226,6 +227,7 @@ void kith_node_view(const struct kith_node *n, struct kith_view *v)
 	v->left = by[KITH_STATUS_LEFT];
 	v->quarantined = n->ledgers->quarantined;
 	v->isolated = n->peers->isolated;
+	v->may_be_cut_off = kith_isolation_may_be_cut_off(n);
 	v->started = kith_own_is_started(n);
 	v->joined = n->partners->is_joined;
 	v->informed = kith_readiness_is_informed(n);

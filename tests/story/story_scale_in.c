@@ -36,13 +36,25 @@ static bool was_isolated(struct cluster *c, uint32_t i)
 	return cluster_events(c, i, KITH_EVENT_ISOLATED, CLUSTER_ANY, 0) > 0;
 }
 
+static bool may_be_cut_off(struct cluster *c, uint32_t i)
+{
+	struct kith_view view;
+
+	kith_node_view(cluster_node(c, i), &view);
+	return view.may_be_cut_off;
+}
+
 static void vanished_hosts_of_a_ticket_isolate_nobody(void **state)
 {
 	struct cluster *c = joined(SPARE, 14901);
 
 	(void)state;
+	assert_false(may_be_cut_off(c, SEED));
 	power_off(c, FIRST_GONE, COUNT);
 	assert_false(was_isolated(c, SEED) || was_isolated(c, PEER) || was_isolated(c, SPARE));
+	assert_true(may_be_cut_off(c, SEED)); /* they may run behind a cut */
+	cluster_run(c, 600 * S);
+	assert_false(may_be_cut_off(c, SEED));
 	cluster_free(&c);
 }
 

@@ -26,5 +26,7 @@ struct kith_expulsion {
 /* Reports no failure. Takes about 6 s if the members are silent, and up to 20 s without UDP.
  * `coming` is NULL if kithd has the change already. */
 enum kith_reach kith_reach_test(const struct kith_cli *c, const struct kith_expulsion *coming);
+/* The same for a change that the vanished hosts of tickets do not need, even if they still run. */
+enum kith_reach kith_reach_test_lasting(const struct kith_cli *c);
 
 #endif

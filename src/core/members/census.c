@@ -80,12 +80,13 @@ static uint32_t ticket_shortfall(struct kith_heap *h, struct kith_life *lives, u
 }
 
 uint32_t kith_census_missing(const struct kith_alloc *alloc, struct kith_life *lives,
-			     uint32_t count, bool clock_differs)
+			     uint32_t count, bool clock_differs, bool *is_scale_in)
 {
 	uint32_t admitted_names = 0, ticket_names = 0, shortfall = UINT32_MAX;
 	bool has_lasting = false, lacks_lasting = false;
 	struct kith_heap h;
 
+	*is_scale_in = false;
 	kith_heap_init(&h, alloc);
 	if (!kith_heap_reserve(&h, count))
 		return UINT32_MAX;
@@ -105,9 +106,8 @@ uint32_t kith_census_missing(const struct kith_alloc *alloc, struct kith_life *l
 			lacks_lasting |= !all.failed[true]->is_transient;
 		}
 	}
-	if (has_lasting && !lacks_lasting)
-		shortfall = 0;
-	else if (!clock_differs)
+	*is_scale_in = has_lasting && !lacks_lasting;
+	if (!clock_differs)
 		shortfall = ticket_shortfall(&h, lives, count);
 	kith_heap_fini(&h);
 	return admitted_names + (shortfall < ticket_names ? shortfall : ticket_names);

@@ -6,8 +6,8 @@
  * not at all if a newer member has taken it. The hosts of tickets may also change their names, so
  * they count only as far as more of them once ran together than now.
  *
- * An autoscaler may end any number of transient hosts at once. They do not count at all while a
- * lasting host is up, and none is missing.
+ * An autoscaler may end any number of transient hosts at once. If a lasting host is up and none is
+ * missing, such a scale-in explains the count.
  */
 #ifndef KITH_CORE_CENSUS_H
 #define KITH_CORE_CENSUS_H
@@ -29,8 +29,8 @@ struct kith_life {
 };
 
 /* Returns the number of missing hosts, or UINT32_MAX without memory. If this host's clock differs
- * from the others, the times prove nothing. */
+ * from the others, the times prove nothing. Sets *is_scale_in. */
 uint32_t kith_census_missing(const struct kith_alloc *alloc, struct kith_life *lives,
-			     uint32_t count, bool clock_differs);
+			     uint32_t count, bool clock_differs, bool *is_scale_in);
 
 #endif

@@ -82,7 +82,7 @@ static struct kith_life life_of(const struct kith_node *n, const struct kith_pee
 
 /* Returns the missing hosts, or UINT32_MAX without memory. Sets the timer to the first failure's
  * expiry. */
-static uint32_t take_census(struct kith_node *n)
+static uint32_t take_census(struct kith_node *n, bool *is_scale_in)
 {
 	struct kith_peers *ps = n->peers;
 	struct kith_life *lives = kith_mem_new(&n->alloc, ps->count, sizeof(*lives));
@@ -100,7 +100,7 @@ static uint32_t take_census(struct kith_node *n)
 		}
 		lives[count++] = life_of(n, p);
 	}
-	missing = kith_census_missing(&n->alloc, lives, count, ps->clock_differs);
+	missing = kith_census_missing(&n->alloc, lives, count, ps->clock_differs, is_scale_in);
 	kith_mem_free(&n->alloc, lives);
 	return missing;
 }
@@ -136,13 +136,16 @@ void kith_isolation_judge(struct kith_node *n)
 void kith_isolation_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_peers *ps = n->peers;
-	const bool is_isolated =
+	bool is_scale_in = false;
+	const bool may_be_cut_off =
 		n->peer_hooks->lacks_hub(n) ||
-		(needs_census(n) ? is_over_a_third(n, take_census(n)) : ps->has_mass_failure);
+		(needs_census(n) ? is_over_a_third(n, take_census(n, &is_scale_in)) : ps->has_mass_failure);
+	const bool is_isolated = may_be_cut_off && !is_scale_in;
 	const kith_us pause_us = is_isolated ? ISOLATED_PAUSE_PER_MEMBER_US : PAUSE_PER_MEMBER_US;
 	struct kith_event e = {.kind = is_isolated ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};
 
 	(void)owner;
+	ps->has_scale_in = may_be_cut_off && is_scale_in;
 	ps->next_census_at = n->now + ps->count * pause_us;
 	if (kith_timer_is_set(&ps->census) && ps->census.heap.at < ps->next_census_at)
 		kith_timer_set(n, &ps->census, ps->next_census_at);
@@ -150,6 +153,11 @@ void kith_isolation_on_timer(struct kith_node *n, void *owner)
 		return;
 	ps->isolated = is_isolated;
 	kith_out_event(n, &e);
+}
+
+bool kith_isolation_may_be_cut_off(const struct kith_node *n)
+{
+	return n->peers->isolated || (n->peers->has_scale_in && n->peers->has_mass_failure);
 }
 
 void kith_isolation_on_clock(struct kith_node *n, bool differs)

@@ -8,8 +8,8 @@
  * instances collects many of those. The protocol then prepares for many returns, which cost by the
  * member.
  *
- * The node is isolated if the missing hosts (census.h) pass that threshold too. Only this verdict
- * leaves the core, in the view and in events.
+ * The node may be cut off if the missing hosts (census.h) pass that threshold too. It is then
+ * isolated, unless a scale-in explains them. Only these two verdicts leave the core.
  */
 #ifndef KITH_CORE_ISOLATION_H
 #define KITH_CORE_ISOLATION_H
@@ -34,5 +34,6 @@ void kith_isolation_judge(struct kith_node *n);
 void kith_isolation_judge_soon(struct kith_node *n);
 /* Reports whether the local clock differs from the cluster's. */
 void kith_isolation_on_clock(struct kith_node *n, bool differs);
+bool kith_isolation_may_be_cut_off(const struct kith_node *n);
 
 #endif

@@ -59,7 +59,7 @@ void kith_native_rotation(struct kith_request *r)
 	kith_write_key_text(&r->w, "announcement", hex);
 	kith_write_key_u64(&r->w, "number", rotation.number);
 	kith_write_key_u64(&r->w, "revocations", revocations);
-	kith_write_key_bool(&r->w, "may_be_cut_off", view.isolated);
+	kith_write_key_bool(&r->w, "may_be_cut_off", view.may_be_cut_off);
 	for (enum group group = 0; group < GROUP_COUNT; group++)
 		write_group(r, group, rotation.number);
 	kith_reply_end(r);

@@ -124,6 +124,7 @@ static void write_sync(struct kith_request *r, const struct kith_condition *s)
 
 	kith_write_key_map(w, "sync");
 	kith_write_key_bool(w, "joined", s->view.joined);
+	kith_write_key_bool(w, "may_be_cut_off", s->view.may_be_cut_off);
 	kith_write_key_age_ms(r, "answered_age_ms", s->view.answered);
 	kith_write_key_age_ms(r, "synced_age_ms", s->view.synced);
 	kith_hex_write(s->view.root, sizeof(s->view.root), root);

@@ -28,7 +28,7 @@ static struct kith_life failed(const char *name, bool is_of_ticket, uint64_t sta
 
 static uint32_t missing(struct kith_life *lives, uint32_t count)
 {
-	return kith_census_missing(&kith_alloc_libc, lives, count, false);
+	return kith_census_missing(&kith_alloc_libc, lives, count, false, &(bool){false});
 }
 
 static void successive_lives_are_one_host(void **state)
@@ -39,7 +39,7 @@ static void successive_lives_are_one_host(void **state)
 	(void)state;
 	assert_int_equal(missing(lives, 3), 1);
 	assert_int_equal(missing(lives, 4), 0);
-	assert_int_equal(kith_census_missing(&kith_alloc_libc, lives, 4, true), 3);
+	assert_int_equal(kith_census_missing(&kith_alloc_libc, lives, 4, true, &(bool){false}), 3);
 }
 
 static void members_that_ran_together_count_until_replaced(void **state)
