@@ -239,8 +239,7 @@ static kith_us tick(struct kith_agent *a)
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
 	kith_agent_events_paths(&a->events, a->node);
-	kith_agent_events_picks(&a->events,
-				kith_pick_cache_follow(a->picks, a->node, kith_clock_now()));
+	kith_agent_events_picks(&a->events, kith_pick_cache_follow(a->picks, kith_clock_now()));
 	kith_agent_events_readiness(&a->events, a->runtime.unready);
 	at = kith_us_min(at, kith_us_min(kith_agent_transport_tick(a), a->follow.due));
 	kith_agent_events_messages(&a->events, a->node);

@@ -22,7 +22,7 @@ struct kith_pick_cache {
 	pthread_mutex_t mutex; /* a pick takes a const agent, so programs may run several at once */
 	struct entry *first;   /* owned; the most recently used */
 	kith_us period_us;
-	bool is_keeping;		 /* as the node was last set */
+	bool is_keeping;		 /* as last reported */
 	struct kith_directory directory; /* empty until the first pick */
 	bool was_picked[NAME_SLOTS];	 /* by a hash of the name; a collision costs only memory */
 };
@@ -160,8 +160,7 @@ static int open_directory(struct kith_pick_cache *cache, const struct kith_node 
 	return error;
 }
 
-const char *kith_pick_cache_follow(struct kith_pick_cache *cache, struct kith_node *node,
-				   kith_us now)
+const char *kith_pick_cache_follow(struct kith_pick_cache *cache, kith_us now)
 {
 	struct kith_directory *d = &cache->directory;
 	const char *news = NULL;
@@ -170,8 +169,6 @@ const char *kith_pick_cache_follow(struct kith_pick_cache *cache, struct kith_no
 	if (d->node != NULL && kith_directory_follow(d, now) == 0) {
 		const bool is_keeping = kith_alone_is_keeping(&d->alone);
 
-		if (is_keeping != cache->is_keeping) /* the program may have its own use for it */
-			kith_node_retain_failed(node, is_keeping);
 		if (d->alone.has_news || is_keeping != cache->is_keeping)
 			news = is_keeping ? "stale" : "current";
 		cache->is_keeping = is_keeping;

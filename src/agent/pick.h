@@ -20,8 +20,7 @@ void kith_pick_cache_free(struct kith_pick_cache **cache);
 void kith_pick_cache_set_period(struct kith_pick_cache *cache, kith_us period_us);
 /* Follows the node from the first pick on, to see which members are lost together (directory/alone.h).
  * Returns the text of an event if picks have changed for that reason, or NULL. */
-const char *kith_pick_cache_follow(struct kith_pick_cache *cache, struct kith_node *node,
-				   kith_us now);
+const char *kith_pick_cache_follow(struct kith_pick_cache *cache, kith_us now);
 /* As kith_agent_pick(), with valid arguments. A cache serves one node. */
 KITH_MUST_USE int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *node,
 				       const char *service, struct kith_bytes key,

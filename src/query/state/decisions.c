@@ -135,7 +135,8 @@ void kith_decisions_tick(struct kith_app *s)
 	/* Follow the node even if nobody asks, to see which member had a name first. */
 	if (kith_directory_follow(d, s->t.now) != 0)
 		d->followed_until = s->t.now + KITH_SECOND; /* without memory, try again later */
-	kith_node_retain_failed(s->host.node, kith_alone_is_keeping(&d->alone));
+	kith_node_retain_failed(s->host.node, d->alone.setting == KITH_ALONE_KEEP &&
+						      kith_alone_is_keeping(&d->alone));
 	if (d->alone.has_news || d->families.has_news)
 		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_SERVICE);
 	if (d->families.has_member_news)

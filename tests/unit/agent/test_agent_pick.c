@@ -203,20 +203,20 @@ static void picks_outlast_a_cut_however_rare_they_are(void **state)
 		if (has_picked)
 			assert_int_equal(count_picks(), 3);
 		lose(1, w.t.now + KITH_SECOND);
-		assert_null(kith_pick_cache_follow(agent.picks, w.node, w.t.now));
+		assert_null(kith_pick_cache_follow(agent.picks, w.t.now));
 		w.node->view.answered = w.t.now + 5 * KITH_SECOND;
-		assert_null(kith_pick_cache_follow(agent.picks, w.node, w.t.now));
+		assert_null(kith_pick_cache_follow(agent.picks, w.t.now));
 		lose(2, w.t.now + 20 * KITH_SECOND);
 		lose(3, w.t.now + 20 * KITH_SECOND);
 		assert_int_equal(count_picks(), 2);
-		news = kith_pick_cache_follow(agent.picks, w.node, w.t.now);
+		news = kith_pick_cache_follow(agent.picks, w.t.now);
 		assert_non_null(news);
 		assert_string_equal(news, "stale");
-		assert_true(w.node->retains_failed);
+		assert_false(w.node->retains_failed); /* they are forgotten as usual */
 		for (int i = 2; i <= 3; i++)
 			w.node->members[i].status = KITH_STATUS_ALIVE;
 		w.node->view.changes++;
-		news = kith_pick_cache_follow(agent.picks, w.node, w.t.now);
+		news = kith_pick_cache_follow(agent.picks, w.t.now);
 		assert_non_null(news);
 		assert_string_equal(news, "current");
 		kith_pick_cache_free(&agent.picks);

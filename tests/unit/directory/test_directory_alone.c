@@ -378,6 +378,20 @@ static void losses_on_two_ports_add_up(void **state)
 	expect(0, false);
 }
 
+static void only_keep_stops_the_forgetting(void **state)
+{
+	(void)state;
+	shrink();
+	set_status(0x06, KITH_STATUS_FAILED);
+	lose_contact();
+	http_run(&w, KITH_SECOND);
+	expect(0x06, true);
+	assert_false(w.rpc.node->retains_failed);
+	kith_alone_configure(&w.rpc.directory.alone, KITH_ALONE_KEEP);
+	http_run(&w, KITH_SECOND);
+	assert_true(w.rpc.node->retains_failed);
+}
+
 static void a_crash_on_a_port_that_answers_does_not_add_up(void **state)
 {
 	(void)state;
@@ -418,6 +432,7 @@ int main(void)
 		AUTO(an_announced_stop_is_no_loss),
 		AUTO(two_members_of_one_host_are_one_loss),
 		AUTO(losses_on_two_ports_add_up),
+		AUTO(only_keep_stops_the_forgetting),
 		AUTO(a_crash_on_a_port_that_answers_does_not_add_up),
 	};
 
