@@ -319,3 +319,13 @@ bool kith_addr_is_host(const char *text)
 		return a.family == 6 || strchr(text, ':') == NULL;
 	return strspn(text, letters) == len;
 }
+
+bool kith_address_scan(struct kith_bytes host, struct kith_addr *out)
+{
+	char text[KITH_ADDR_TEXT_MAX] = "";
+
+	if (host.len == 0 || host.len >= sizeof(text) || memchr(host.p, '\0', host.len) != NULL)
+		return false;
+	memcpy(text, host.p, host.len);
+	return kith_addr_scan(text, 0, out) == 0;
+}

@@ -63,16 +63,6 @@ bool kith_address_is_dual(const struct kith_member *m)
 	return is_dual;
 }
 
-bool kith_address_scan(struct kith_bytes host, struct kith_addr *out)
-{
-	char text[KITH_ADDR_TEXT_MAX] = "";
-
-	if (host.len == 0 || host.len >= sizeof(text) || memchr(host.p, '\0', host.len) != NULL)
-		return false;
-	memcpy(text, host.p, host.len);
-	return kith_addr_scan(text, 0, out) == 0;
-}
-
 uint8_t kith_address_first_family(struct kith_bytes addrs)
 {
 	struct kith_bytes host;

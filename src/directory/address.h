@@ -35,8 +35,6 @@ bool kith_address_is_dual(const struct kith_member *m);
 uint8_t kith_address_first_family(struct kith_bytes addrs);
 /* Returns true if a service has addresses of its own, and no IP literal of this family. */
 bool kith_address_lacks(struct kith_bytes addrs, uint8_t family);
-/* Parses an IP literal. */
-bool kith_address_scan(struct kith_bytes host, struct kith_addr *out);
 bool kith_address_is_advertised(const struct kith_member *m, struct kith_bytes host);
 /* Returns true for localhost and loopback addresses. */
 bool kith_address_is_loopback(struct kith_bytes host);

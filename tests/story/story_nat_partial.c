@@ -2,7 +2,10 @@
 /* The rules of core/local/nat.c in a partial mesh, and across a restart. */
 #include "story/nat.h"
 
+#include "base/bytes.h"
 #include "sim/world/hubs.h"
+#include "sim/world/process.h"
+#include "wire/msg.h"
 
 /* --- a partial mesh -------------------------------------------------------------------------- */
 
@@ -33,9 +36,95 @@ static void others_know_a_found_address_from_a_given_one(void)
 
 	cluster_wait(c, weather->within_us, is_seen_as_added, &both[1], "the record has the mark");
 	assert_false(is_seen_as_added(c, &both[0]));
+	cluster_node(c, 1)->nat->is_on = false; /* as if the user had written both */
 	assert_int_equal(kith_node_advertise(cluster_node(c, 1), cluster_clock(c, 1), both, 2), 0);
 	cluster_wait(c, weather->within_us, is_seen_as_given, &both[1], "the mark ends");
 	wait_addresses(c, 1, BOTH);
+	cluster_free(&c);
+}
+
+/* Of the two clouds, hosts 0 and 2 are in the first. Host 2 is no hub. */
+static void offer_at_a_private_address(struct cluster *c)
+{
+	struct kith_addr inner = cluster_addr(c, 2);
+	char addrs[2 + KITH_ADDR_TEXT_MAX] = {(char)0x91}; /* a msgpack array of one text */
+	struct kith_service_def def = {.name = "db", .port = 5432, .weight = 1};
+	size_t len;
+
+	inner.port = 0;
+	len = strlen(kith_addr_print(&inner, addrs + 2, KITH_ADDR_TEXT_MAX));
+	addrs[1] = (char)(0xa0 | len);
+	def.addrs = (struct kith_bytes){(const uint8_t *)addrs, 2 + len};
+	assert_int_equal(kith_node_service_put(cluster_node(c, 2), cluster_clock(c, 2), &def), 0);
+	process_tick(&c->nodes[2]);
+}
+
+static bool is_only_inside(struct cluster *c, void *arg)
+{
+	struct kith_service s;
+
+	(void)arg;
+	return cluster_offered(c, 0, 2, "db") != 0 && cluster_offered(c, 1, 2, "web") != 0 &&
+	       kith_node_service(cluster_node(c, 1), &c->nodes[2].mid, kith_bytes_of("db"), &s) ==
+		       0 &&
+	       s.unreachable;
+}
+
+static void an_instance_at_a_private_address_stays_in_its_site(void)
+{
+	struct cluster *c = with_two_clouds(true);
+
+	offer_at_a_private_address(c);
+	cluster_wait(c, 2 * weather->within_us, is_only_inside, NULL, "only its own cloud has it");
+	cluster_free(&c);
+}
+
+static void claim_protocol(struct cluster *c, uint32_t i, uint8_t protocol, const char *release)
+{
+	cluster_node(c, i)->own->body.proto_max = protocol;
+	assert_int_equal(cluster_tag(c, i, "release", release), 0);
+}
+
+static void a_server_adds_no_address_beside_a_member_of_the_last_release(void)
+{
+	struct cluster *c = with_seeds(true, 1, 3);
+
+	put_in_cloud(c, 0, EAST);
+	put_in_cloud(c, 2, WEST);
+	start(c, 0);
+	start(c, 1);
+	claim_protocol(c, 1, KITH_PROTOCOL_CALL_BACK - 1, "old");
+	wait_addresses(c, 0, BOTH); /* a hub does */
+	cluster_wait_equal_roots(c, weather->within_us);
+	start(c, 2);
+	keep_addresses(c, 2, 2, INNER);
+	claim_protocol(c, 1, KITH_PROTOCOL_MAX, "new");
+	wait_addresses(c, 2, BOTH);
+	claim_protocol(c, 1, KITH_PROTOCOL_CALL_BACK - 1, "old");
+	keep_addresses(c, 2, 2, BOTH);
+	cluster_free(&c);
+}
+
+/* Between two stateful firewalls, the greetings of both ends let UDP pass. */
+static void an_added_address_counts_only_if_it_accepts_tcp(void)
+{
+	struct cluster *c = with_seeds(true, 2, 4);
+
+	for (uint32_t i = 0; i < c->count; i++)
+		put_in_cloud(c, i, i % 2 == 0 ? EAST : WEST);
+	net_cut(&c->net, 2, 3, NET_CUT_TCP);
+	net_cut(&c->net, 3, 2, NET_CUT_TCP);
+	start_rest(c);
+	wait_addresses(c, 2, BOTH);
+	wait_addresses(c, 3, BOTH);
+	for (int i = 0; i < 60; i++) {
+		cluster_run(c, S);
+		assert_int_equal(cluster_offered(c, 2, 3, "web") + cluster_offered(c, 3, 2, "web"),
+				 0);
+	}
+	cluster_heal(c);
+	cluster_wait(c, 30 * S + weather->within_us, do_all_answer_all, NULL,
+		     "the open path is used");
 	cluster_free(&c);
 }
 
@@ -193,6 +282,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SCENE(servers_add_their_outer_address),
 		SCENE(others_know_a_found_address_from_a_given_one),
+		SCENE(an_instance_at_a_private_address_stays_in_its_site),
+		SCENE(a_server_adds_no_address_beside_a_member_of_the_last_release),
+		SCENE(an_added_address_counts_only_if_it_accepts_tcp),
 		SCENE(the_first_hub_finds_its_address_without_hairpin_nat),
 		SCENE(a_laptop_adds_no_address),
 		CALM_SCENE(a_metered_branch_repeats_its_test_only_hourly),

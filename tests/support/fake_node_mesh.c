@@ -47,6 +47,13 @@ bool kith_node_is_added_address(const struct kith_node *n, const struct kith_mid
 	       memcmp(addr->ip, n->added.ip, sizeof(addr->ip)) == 0;
 }
 
+bool kith_node_is_confined(const struct kith_node *n, const struct kith_service *s)
+{
+	(void)n;
+	(void)s;
+	return false;
+}
+
 bool kith_node_is_behind_nat(const struct kith_node *n, const struct kith_mid *mid)
 {
 	(void)n;

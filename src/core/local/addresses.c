@@ -7,6 +7,7 @@
 #include "core/local/own.h"
 #include "core/members/lost.h"
 #include "core/members/ring.h"
+#include "core/mesh/added.h"
 #include "core/mesh/mesh.h"
 #include <string.h>
 
@@ -99,6 +100,27 @@ static uint8_t add_outer(const struct kith_nat *t, struct kith_addr addrs[KITH_A
 	return count;
 }
 
+/* A hub needs its seed address in any case, and others may already use a server's address. */
+static bool may_add_outer(const struct kith_node *n)
+{
+	const struct kith_addr *outer = &n->nat->result.outer;
+	const struct kith_member_body *body = &n->own->body;
+
+	return kith_mesh_is_partial(n) &&
+	       (kith_addr_is_among(outer, body->addrs, body->addr_count) ||
+		kith_join_is_seed_address(n, outer) || kith_added_is_understood(n));
+}
+
+/* A host that chooses its addresses itself begins with one of each family. */
+static bool has_added_address(const struct kith_nat *t, const struct kith_member_body *body)
+{
+	for (uint8_t i = 0; t->is_on && i < body->addr_count; i++)
+		for (uint8_t k = 0; k < i; k++)
+			if (body->addrs[k].family == body->addrs[i].family)
+				return true;
+	return false;
+}
+
 void kith_addresses_publish(struct kith_node *n)
 {
 	const struct kith_nat *t = n->nat;
@@ -109,15 +131,14 @@ void kith_addresses_publish(struct kith_node *n)
 	bool has_moved;
 
 	memcpy(next.addrs, t->inner, sizeof(next.addrs));
-	if (holds && t->result.outer.family != 0 &&
-	    (t->result.is_alone || kith_mesh_is_partial(n)) &&
+	if (holds && t->result.outer.family != 0 && (t->result.is_alone || may_add_outer(n)) &&
 	    !kith_addr_is_among(&t->result.outer, t->inner, count))
 		count = add_outer(t, next.addrs);
 	kith_member_body_count_addrs(&next, count);
-	if (count > t->inner_count && !t->result.is_alone)
-		marks |= KITH_MEMBER_ADDS_OUTER;
+	if (kith_mesh_is_partial(n) && has_added_address(t, &next))
+		marks |= KITH_MEMBER_ADDS_ADDRESS;
 	next.profile =
-		(uint8_t)((body->profile & ~(KITH_MEMBER_BEHIND_NAT | KITH_MEMBER_ADDS_OUTER)) |
+		(uint8_t)((body->profile & ~(KITH_MEMBER_BEHIND_NAT | KITH_MEMBER_ADDS_ADDRESS)) |
 			  marks);
 	if (next.profile == body->profile &&
 	    kith_addrs_eq(next.addrs, count, body->addrs, kith_member_body_all_addrs(body)))

@@ -139,7 +139,8 @@ void kith_isolation_on_timer(struct kith_node *n, void *owner)
 	bool is_scale_in = false;
 	const bool may_be_cut_off =
 		n->peer_hooks->lacks_hub(n) ||
-		(needs_census(n) ? is_over_a_third(n, take_census(n, &is_scale_in)) : ps->has_mass_failure);
+		(needs_census(n) ? is_over_a_third(n, take_census(n, &is_scale_in))
+				 : ps->has_mass_failure);
 	const bool is_isolated = may_be_cut_off && !is_scale_in;
 	const kith_us pause_us = is_isolated ? ISOLATED_PAUSE_PER_MEMBER_US : PAUSE_PER_MEMBER_US;
 	struct kith_event e = {.kind = is_isolated ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};

@@ -17,8 +17,7 @@ static bool has(uint8_t set, int index)
 	return (set >> index & 1) != 0;
 }
 
-/* Returns the set of the addresses before this one, in its family. */
-static uint8_t earlier_in(const struct kith_member_body *body, int index)
+uint8_t kith_mesh_earlier_addresses(const struct kith_member_body *body, int index)
 {
 	const struct kith_addr *addrs = body->addrs;
 	uint8_t set = 0;
@@ -30,7 +29,7 @@ static uint8_t earlier_in(const struct kith_member_body *body, int index)
 
 static uint8_t earlier_than(const struct kith_peer *p, int index)
 {
-	return earlier_in(&p->record->body, index);
+	return kith_mesh_earlier_addresses(&p->record->body, index);
 }
 
 /* Returns the addresses that would lead if they answered the present series. */
@@ -202,7 +201,7 @@ static uint8_t overtaking(const struct kith_node *n, const struct kith_peer *p,
 
 	for (int i = 0; i < next->addr_count; i++)
 		if (has(leading, i))
-			set |= earlier_in(next, i);
+			set |= kith_mesh_earlier_addresses(next, i);
 	return set;
 }
 

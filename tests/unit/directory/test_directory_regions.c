@@ -187,6 +187,18 @@ static void pings_decide_inside_the_private_zones(void **state)
 	assert_true(becomes("\221" PACKED_PRIVATE, "\221" PACKED_PUBLIC));
 }
 
+static void a_zone_chooses_no_added_address(void **state)
+{
+	(void)state;
+	advertise(FAR, (const char *[]){PRIVATE, PUBLIC, NULL});
+	assert_int_equal(kith_addr_scan(PUBLIC, 0, &w.rpc.node->added), 0);
+	configure("c");
+	assert_true(prefers("n4.node.kith", PRIVATE, PUBLIC));
+	w.rpc.node->unanswered = 1 << 0;
+	settle();
+	assert_true(prefers("n4.node.kith", PUBLIC, PRIVATE));
+}
+
 static bool reach_raises_the_index(enum kith_reach reach)
 {
 	const uint64_t index = d->index;
@@ -216,6 +228,7 @@ int main(void)
 		TEST(the_explanation_names_no_empty_zone),
 		TEST(without_zones_the_first_address_that_answers_leads),
 		TEST(pings_decide_inside_the_private_zones),
+		TEST(a_zone_chooses_no_added_address),
 		TEST(the_datagram_of_a_quiet_laptop_raises_no_index),
 	};
 

@@ -417,24 +417,13 @@ static void the_same_targets_get_additional_records(void **state)
 	free(first);
 }
 
-static void a_hub_has_one_address_of_a_family(void **state)
-{
-	(void)state;
-	w.n1->addrs[1] = w.n1->addrs[0];
-	w.n1->addrs[1].ip[2] = 9;
-	w.n1->addr_count = 2;
-	assert_non_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 10.0.9."));
-	w.node->are_peers_hubs = true;
-	assert_non_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 10.0.0."));
-	assert_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 10.0.9."));
-}
-
 static void a_neighbour_is_named_with_its_written_addresses_only(void **state)
 {
 	(void)state;
 	w.n1->addrs[1] = (struct kith_addr){.family = 4, .port = 5484, .ip = {203, 0, 113, 1}};
 	w.n1->addr_count = 2;
 	w.node->unanswered = 1 << 3; /* a partial mesh, in which both addresses stay in place */
+	w.node->are_peers_hubs = true;
 	assert_non_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 203.0.113.1"));
 	w.node->added = w.n1->addrs[1];
 	assert_non_null(strstr(dns_world_told(&w, "n1.node.consul", DNS_A), "A 10.0.0."));
@@ -460,7 +449,6 @@ int main(void)
 		TEST(answers_are_cut_at_the_byte),
 		TEST(a_cut_srv_answer_is_stable_for_a_client),
 		TEST(duplicates_leave_an_answer_whole_and_shuffled),
-		TEST(a_hub_has_one_address_of_a_family),
 		TEST(a_neighbour_is_named_with_its_written_addresses_only),
 		TEST(the_same_targets_get_additional_records),
 	};
