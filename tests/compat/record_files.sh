@@ -58,6 +58,9 @@ ask a register web:80 --tag v1 --meta path=/ --port admin=81 --weight 3
 ask a register cache:11211
 ask a drain cache --reason upgrade --idempotency-key fixture
 ask a register slow:1 --check-tcp 1 --check-failures 5 --check-warn-after 2
+ask a override web --weight 7 --tag canary
+ask a drain slow --duration 24h
+ask a register queue:2 --check-tag primary=http://127.0.0.1:2/
 ask a renew a -a test.authority --days 500 --external
 catalog_register a '{"Node": "relay", "Address": "192.0.2.25", "Service": {"Service": "mail", "Port": 25},
 	"Check": {"CheckID": "disk", "Status": "warning"}}'
