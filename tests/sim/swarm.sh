@@ -46,6 +46,7 @@ check "a step of a rotation that only a revoked host had is repeated" "$sim" swa
 check "overloaded hosts find a seed that alone has the new key" "$sim" swarm --clear --seed 910020
 check "hosts stop synchronising a minute after their only ready member" "$sim" swarm --clear --seed 41099
 check "two short outages on a lossy link are no lasting loss" "$sim" swarm --clear --partial --seed 14600739
+check "a branch misses a leave that its only hub has forgotten" "$sim" swarm --clear --partial --seed 15710017
 check "a site that lost power fetches its missed events without waiting for digests" \
 	"$sim" run --clear --seed 102 "$top_srcdir/tests/scenario/thin_link.scn"
 check "a starved host finds a killed daemon behind its killed successor" \

@@ -115,6 +115,16 @@ static bool differ(struct run *run, const char *format, ...)
 	return false;
 }
 
+/* A hub that has forgotten the member cannot pass its leave on to a branch with an older record. */
+static bool is_forgotten_by_hub(struct run *run, uint32_t who)
+{
+	for (uint32_t i = 0; i < run->swarm.plan->hubs; i++)
+		if (is_live(run, i) && run->swarm.forgot[i][who].epoch != 0 &&
+		    cluster_status(run->swarm.cluster, i, who) == CLUSTER_UNKNOWN)
+			return true;
+	return false;
+}
+
 /* Nobody lives there: all who know of it say the same, and not that it is up. */
 static bool agree_on_dead(struct run *run, uint32_t who)
 {
@@ -135,7 +145,7 @@ static bool agree_on_dead(struct run *run, uint32_t who)
 				      c->nodes[who].name);
 		if (status != KITH_STATUS_FAILED && status != KITH_STATUS_LEFT)
 			return differ(run, "%s considers %s running", c->nodes[i].name, c->nodes[who].name);
-		if (said != CLUSTER_UNKNOWN && said != status)
+		if (said != CLUSTER_UNKNOWN && said != status && !is_forgotten_by_hub(run, who))
 			return differ(run, "%s is failed in one view and left in another",
 				      c->nodes[who].name);
 		said = status;
