@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# Alerts for clusters of kith; kith-metrics(7) says what each means and what helps. The name of the cluster
+# Alerts for clusters of kith; see kith-metrics(7), and the summary of each alert. The name of the cluster
 # comes from kith_node_info, so that one Prometheus watches several. Scrape with job_name: kith.
 # The rules avoid last_over_time(), because Debian 11's Prometheus 2.24 would refuse the whole file.
 groups:
