@@ -98,9 +98,13 @@ static void a_server_adds_no_address_beside_a_member_of_the_last_release(void)
 	cluster_wait_equal_roots(c, weather->within_us);
 	start(c, 2);
 	keep_addresses(c, 2, 2, INNER);
+	restart_from_snapshot(c, 2);
+	keep_addresses(c, 2, 2, INNER);
 	claim_protocol(c, 1, KITH_PROTOCOL_MAX, "new");
 	wait_addresses(c, 2, BOTH);
 	claim_protocol(c, 1, KITH_PROTOCOL_CALL_BACK - 1, "old");
+	keep_addresses(c, 2, 2, BOTH);
+	restart_from_snapshot(c, 2);
 	keep_addresses(c, 2, 2, BOTH);
 	cluster_free(&c);
 }

@@ -21,7 +21,7 @@ struct kith_addr kith_addresses_outer(const struct kith_node *n);
 /* Unless the result holds, starts an empty one for that inner address. NULL changes nothing. */
 void kith_addresses_renew_result(struct kith_nat *t, const struct kith_addr *inner);
 /* Returns the result for a snapshot. */
-struct kith_nat_result kith_addresses_kept_result(const struct kith_nat *t);
+struct kith_nat_result kith_addresses_kept_result(const struct kith_node *n);
 /* Returns whether another member lists the address. */
 bool kith_addresses_is_taken(const struct kith_node *n, const struct kith_addr *addr);
 /* Returns whether an inner address is that of a seed. */

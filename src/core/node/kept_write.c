@@ -142,7 +142,7 @@ static void write_row(struct kith_wr *w, const struct kith_addr *addr, uint8_t f
 
 static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 {
-	const struct kith_nat_result nat = kith_addresses_kept_result(n->nat);
+	const struct kith_nat_result nat = kith_addresses_kept_result(n);
 	struct kith_wr w;
 
 	n->kept->marked_answer_at = n->probes->answered;
