@@ -132,6 +132,24 @@ static void an_added_address_counts_only_if_it_accepts_tcp(void)
 	cluster_free(&c);
 }
 
+/* The two servers lose their private network, as when a tunnel fails. */
+static void acks_from_an_added_address_keep_no_dead_one_in_the_answers(void)
+{
+	struct cluster *c = with_seeds(true, 1, 3);
+
+	put_in_cloud(c, 1, EAST);
+	put_in_cloud(c, 2, EAST);
+	net_cut(&c->net, 1, 2, NET_CUT_TCP);
+	net_cut(&c->net, 2, 1, NET_CUT_TCP);
+	start_rest(c);
+	wait_addresses(c, 1, BOTH);
+	wait_addresses(c, 2, BOTH);
+	wait_all_answers(c);
+	put_in_cloud(c, 2, WEST);
+	mesh_wait_reach(c, 1, 2, KITH_REACH_INBOUND, 60 * S + weather->within_us);
+	cluster_free(&c);
+}
+
 static void the_first_hub_finds_its_address_without_hairpin_nat(void)
 {
 	struct cluster *c = with_seeds(true, 1, 2);
@@ -289,6 +307,7 @@ int main(void)
 		SCENE(an_instance_at_a_private_address_stays_in_its_site),
 		SCENE(a_server_adds_no_address_beside_a_member_of_the_last_release),
 		SCENE(an_added_address_counts_only_if_it_accepts_tcp),
+		SCENE(acks_from_an_added_address_keep_no_dead_one_in_the_answers),
 		SCENE(the_first_hub_finds_its_address_without_hairpin_nat),
 		SCENE(a_laptop_adds_no_address),
 		CALM_SCENE(a_metered_branch_repeats_its_test_only_hourly),
