@@ -3,6 +3,7 @@
 #include "story/nat.h"
 
 #include "base/bytes.h"
+#include "core/mesh/state.h"
 #include "sim/world/hubs.h"
 #include "sim/world/process.h"
 #include "wire/msg.h"
@@ -148,6 +149,42 @@ static void acks_from_an_added_address_keep_no_dead_one_in_the_answers(void)
 	put_in_cloud(c, 2, WEST);
 	mesh_wait_reach(c, 1, 2, KITH_REACH_INBOUND, 60 * S + weather->within_us);
 	cluster_free(&c);
+}
+
+static bool has_greeted_the_server(struct cluster *c, void *arg)
+{
+	(void)arg;
+	return mesh_peer(c, 2, 1) != NULL && mesh_reach(c, 2, 1) != KITH_REACH_PENDING;
+}
+
+static bool is_connecting(struct cluster *c, void *arg)
+{
+	(void)arg;
+	return cluster_node(c, 2)->mesh->connections > 0;
+}
+
+/* Readiness waits only for pending members. */
+static void a_server_stays_pending_for_a_second_syn(void **state)
+{
+	struct cluster *c;
+
+	(void)state;
+	weather = &(const struct weather){"a round trip of 0.3 s", 150 * MS, 0, 60 * S};
+	seed = 1;
+	c = with_seeds(true, 1, 3);
+	put_in_cloud(c, 1, EAST);
+	put_at_home(c, 2);
+	start_rest(c);
+	mesh_wait_reach(c, 2, 1, KITH_REACH_DIRECT, weather->within_us);
+	net_cut(&c->net, 2, 1, NET_CUT_TCP);
+	restart_from_snapshot(c, 2);
+	cluster_wait(c, weather->within_us, is_connecting, NULL, "the laptop connects");
+	cluster_run(c, 500 * MS);
+	cluster_heal(c);
+	cluster_wait(c, weather->within_us, has_greeted_the_server, NULL, "the greetings end");
+	assert_int_equal(mesh_reach(c, 2, 1), KITH_REACH_DIRECT);
+	cluster_free(&c);
+	weather = weathers;
 }
 
 static void the_first_hub_finds_its_address_without_hairpin_nat(void)
@@ -308,6 +345,7 @@ int main(void)
 		SCENE(a_server_adds_no_address_beside_a_member_of_the_last_release),
 		SCENE(an_added_address_counts_only_if_it_accepts_tcp),
 		SCENE(acks_from_an_added_address_keep_no_dead_one_in_the_answers),
+		cmocka_unit_test(a_server_stays_pending_for_a_second_syn),
 		SCENE(the_first_hub_finds_its_address_without_hairpin_nat),
 		SCENE(a_laptop_adds_no_address),
 		CALM_SCENE(a_metered_branch_repeats_its_test_only_hourly),

@@ -9,6 +9,7 @@
 enum { CONNECTIONS_MAX = 64 }; /* at once; behind a firewall, each holds a stream for 5 s */
 
 static const kith_us connection_gap_us = 30 * KITH_SECOND; /* to one member */
+static const kith_us second_syn_us = KITH_SECOND;
 
 bool kith_added_is_at(const struct kith_member_body *body, int index)
 {
@@ -91,6 +92,12 @@ bool kith_added_take_connection(struct kith_node *n, const struct kith_peer *p)
 	l->connects_at = n->now + connection_gap_us;
 	n->mesh->connections++;
 	return true;
+}
+
+kith_us kith_added_awaited_until(const struct kith_node *n, const struct kith_peer *p,
+				 kith_us rtt_us)
+{
+	return kith_mesh_link(n, p)->connects_at - connection_gap_us + second_syn_us + rtt_us;
 }
 
 void kith_added_on_connection(struct kith_node *n, const struct kith_peer *p, bool was_accepted)

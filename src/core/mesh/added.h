@@ -28,6 +28,10 @@ bool kith_added_needs_connection(const struct kith_node *n, const struct kith_pe
 				 uint8_t index);
 /* Returns whether that connection may start now, and then counts it. */
 bool kith_added_take_connection(struct kith_node *n, const struct kith_peer *p);
+/* Returns when the last connection is overdue, even if it has lost a packet. After its acceptance,
+ * that time is in the past. */
+kith_us kith_added_awaited_until(const struct kith_node *n, const struct kith_peer *p,
+				 kith_us rtt_us);
 /* Call it when such a connection ends. p may be NULL. */
 void kith_added_on_connection(struct kith_node *n, const struct kith_peer *p, bool was_accepted);
 
