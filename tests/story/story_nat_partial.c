@@ -219,7 +219,10 @@ static void a_metered_branch_repeats_its_test_only_hourly(void)
 	put_at_home(c, 1);
 	cluster_meter(c, 1, true);
 	start_rest(c);
-	cluster_run(c, 90 * S);
+	for (int i = 0; i < 90; i++) {
+		kith_mesh_wake(cluster_node(c, 1), "news"); /* as while the other branches start */
+		cluster_run(c, S);
+	}
 	assert_int_equal(cluster_node(c, 1)->nat->rest_us, 3600 * S);
 	cluster_free(&c);
 }

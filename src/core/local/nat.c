@@ -232,9 +232,9 @@ static void set_outer(struct kith_node *n, struct kith_addr outer, bool is_alone
 /* Each test costs a sync, and in a partial mesh a second failure is rarely due to loss. */
 static kith_us least_rest_us(const struct kith_node *n)
 {
-	if (kith_mesh_is_resting(n))
-		return partial_rest_us;
-	return kith_mesh_is_partial(n) && n->nat->rest_us > 0 ? 120 * KITH_SECOND : first_rest_us;
+	if (!kith_mesh_is_partial(n) || n->nat->rest_us == 0)
+		return first_rest_us;
+	return kith_mesh_is_metered(n, n->own->peer) ? partial_rest_us : 120 * KITH_SECOND;
 }
 
 static void rest(struct kith_node *n)
