@@ -47,6 +47,8 @@ check "overloaded hosts find a seed that alone has the new key" "$sim" swarm --c
 check "hosts stop synchronising a minute after their only ready member" "$sim" swarm --clear --seed 41099
 check "two short outages on a lossy link are no lasting loss" "$sim" swarm --clear --partial --seed 14600739
 check "a branch misses a leave that its only hub has forgotten" "$sim" swarm --clear --partial --seed 15710017
+check "a busy branch takes back a member that it has forgotten" \
+	"$sim" swarm --clear --partial --metered --seed 15720298
 check "a site that lost power fetches its missed events without waiting for digests" \
 	"$sim" run --clear --seed 102 "$top_srcdir/tests/scenario/thin_link.scn"
 check "a starved host finds a killed daemon behind its killed successor" \

@@ -75,19 +75,25 @@ bool kith_entry_is_signed(struct kith_node *n, const struct kith_entry *e, const
 			   kith_record_sig(e->record.p, &e->head)) == 0;
 }
 
-void kith_entry_want(struct kith_node *n, const struct kith_entry *e, const struct kith_mid *mid,
-		     uint32_t epoch, uint32_t seq)
+void kith_entry_ask(struct kith_node *n, const struct kith_entry *e, const struct kith_mid *mid,
+		    uint32_t epoch, uint32_t seq)
 {
 	struct kith_msg m = {.kind = KITH_MSG_WANT, .mid = mid->b, .e = epoch, .q = seq};
 	struct kith_packet pk;
 
-	if (kith_load_lag_us(n) > 0 || kith_load_is_mass_join(n))
-		return; /* the next sync fetches it, with all others */
 	if (e->deliverer == NULL || !kith_charge(n, e->deliverer, KITH_CHARGE_WANT) ||
 	    !kith_packet_begin_for(n, &pk, e->deliverer, KITH_TRAFFIC_REPAIR))
 		return;
 	kith_packet_add(&pk, &m);
 	kith_packet_send(n, &pk);
+}
+
+void kith_entry_want(struct kith_node *n, const struct kith_entry *e, const struct kith_mid *mid,
+		     uint32_t epoch, uint32_t seq)
+{
+	if (kith_load_lag_us(n) > 0 || kith_load_is_mass_join(n))
+		return; /* the next sync fetches it, with all others */
+	kith_entry_ask(n, e, mid, epoch, seq);
 }
 
 void kith_entry_want_certificate(struct kith_node *n, const struct kith_entry *e)

@@ -32,6 +32,9 @@ bool kith_entry_is_signed(struct kith_node *n, const struct kith_entry *e, const
 /* Asks who brought it for this member's record, if newer than that number, and its certificate. */
 void kith_entry_want(struct kith_node *n, const struct kith_entry *e, const struct kith_mid *mid,
 		     uint32_t epoch, uint32_t seq);
+/* The same, also under load, for a record that no sync would bring. */
+void kith_entry_ask(struct kith_node *n, const struct kith_entry *e, const struct kith_mid *mid,
+		    uint32_t epoch, uint32_t seq);
 /* What we hold of its owner's certificate does not allow what it signed: it may have another by now. */
 void kith_entry_want_certificate(struct kith_node *n, const struct kith_entry *e);
 

@@ -274,7 +274,7 @@ static enum kith_store_result member_record(struct kith_node *n, struct kith_ent
 	    kith_tomb_covers(n, &e->head.owner, e->head.epoch, e->head.seq)) {
 		KITH_DROP(n, record_old);
 		if (e->deliverer != NULL && kith_mesh_is_hub(n, e->deliverer)) /* see core/mesh/hubs.c */
-			kith_entry_want(n, e, &e->head.owner, e->head.epoch, e->head.seq);
+			kith_entry_ask(n, e, &e->head.owner, e->head.epoch, e->head.seq);
 		return KITH_STORE_OLD;
 	}
 	if (p == NULL && e->certificate.len == 0) {
