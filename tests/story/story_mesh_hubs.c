@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-enum { HUB, ANN, BOB, HUBS = 3, LAPTOPS = 15 };
+enum { HUB, ANN, BOB, HUBS = 3, LAPTOPS = 15, MISSED_ROTATIONS = 10 };
 
 static const struct kith_addr anywhere;
 
@@ -116,6 +116,45 @@ static void a_laptop_brings_its_keys_to_a_hub_that_missed_a_step(void **state)
 	assert_int_equal(cluster_announcement(c, HUB).number, 0);
 	cluster_heal(c);
 	cluster_wait(c, 60 * S, hub_has_keys, NULL, "the hub has the keys");
+	cluster_free(&c);
+}
+
+/* The hub misses every step. Its own key is dropped with that grace period. */
+static struct cluster *after_missed_rotations(uint32_t first_grace_s)
+{
+	struct cluster *c = mesh_running(1, 0, 1);
+
+	cluster_stall(c, HUB, ANN);
+	for (int step = 0; step < 3 * MISSED_ROTATIONS; step++) {
+		assert_int_equal(
+			cluster_rotate(c, ANN, CLUSTER_ROOT, step < 3 ? first_grace_s : 7200), 0);
+		cluster_run(c, S);
+	}
+	cluster_run(c, 60 * S);
+	assert_int_equal(cluster_announcement(c, HUB).number, 0);
+	cluster_heal(c);
+	return c;
+}
+
+static void one_attempt_finds_the_key_of_a_hub_that_missed_many_rotations(void **state)
+{
+	struct cluster *c = after_missed_rotations(7200);
+
+	(void)state;
+	cluster_wait(c, 20 * S, hub_has_keys, NULL, "the hub has the keys");
+	cluster_free(&c);
+}
+
+static void a_hub_that_refuses_every_key_gets_few_calls(void **state)
+{
+	struct cluster *c = after_missed_rotations(0);
+	const uint64_t *refused = &cluster_node(c, HUB)->stats.drops.unknown_key;
+	const uint64_t before = *refused;
+
+	(void)state;
+	cluster_run(c, 16 * 3 * MISSED_ROTATIONS * S);
+	assert_int_equal(cluster_announcement(c, HUB).number, 0);
+	assert_in_range(*refused - before, MISSED_ROTATIONS, 8 * MISSED_ROTATIONS);
 	cluster_free(&c);
 }
 
@@ -340,6 +379,8 @@ int main(void)
 		cmocka_unit_test(requests_make_a_member_sign_at_most_twice_a_minute),
 		cmocka_unit_test(laptops_bring_no_keys_that_another_hub_has),
 		cmocka_unit_test(a_laptop_brings_its_keys_to_a_hub_that_missed_a_step),
+		cmocka_unit_test(one_attempt_finds_the_key_of_a_hub_that_missed_many_rotations),
+		cmocka_unit_test(a_hub_that_refuses_every_key_gets_few_calls),
 		cmocka_unit_test(a_laptop_with_a_further_key_still_reaches_its_hub),
 		cmocka_unit_test(a_hub_saves_its_relay_account_for_failures),
 		cmocka_unit_test(a_probe_of_a_distant_laptop_asks_one_hub),

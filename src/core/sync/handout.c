@@ -9,6 +9,7 @@
 #include "core/members/trace.h"
 #include "core/runtime/state.h"
 #include "core/sync/sync.h"
+#include "core/transport/handshake.h"
 #include "core/trust/cluster_keys.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
@@ -41,6 +42,22 @@ static const struct kith_peer *pick_source(struct kith_node *n, const struct kit
 	return heard;
 }
 
+/* Each call adds its own wait, so a hub that refuses many keys gets no more calls on average.
+ * `former_key` counts from 1, and 0 is the current key. */
+static void call_hub(struct kith_node *n, const struct kith_addr *addr, const struct kith_mid *hub,
+		     uint32_t former_key)
+{
+	struct kith_handouts *h = n->handouts;
+	/* The wait doubles after each pair of attempts, up to 16 periods. */
+	const int doublings = h->deliveries < 7 ? (int)(h->deliveries - 1) / 2 : 3;
+	const kith_us wait_us = 2 * n->timing.period << doublings;
+
+	h->next_delivery_at += wait_us;
+	h->delivery = kith_stream_dial(
+		n, addr, former_key == 0 ? KITH_STREAM_FOR_SYNC : KITH_STREAM_FOR_OUTDATED, hub,
+		former_key);
+}
+
 static void bring_keys(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_handouts *h = n->handouts;
@@ -53,14 +70,9 @@ static void bring_keys(struct kith_node *n, const struct kith_peer *p)
 	    !kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
 		return;
 	h->delivered_number = n->own->body.key_number;
-	/* The wait doubles after each pair of attempts, up to 16 periods. */
-	h->next_delivery_at =
-		n->now + (2 * n->timing.period << (h->deliveries < 6 ? h->deliveries / 2 : 3));
-	/* A hub that has missed a step accepts only a former key. */
-	h->delivery = kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
-				       h->deliveries++ % 2 == 0 ? KITH_STREAM_FOR_SYNC
-								: KITH_STREAM_FOR_OUTDATED,
-				       &p->record->mid, 0);
+	h->deliveries++;
+	h->next_delivery_at = n->now;
+	call_hub(n, &p->record->body.addrs[p->addr_index], &p->record->mid, 0);
 }
 
 void kith_handout_on_open(const struct kith_node *n, struct kith_stream *s)
@@ -143,13 +155,21 @@ bool kith_handout_on_keys(struct kith_node *n, struct kith_stream *s, const stru
 /* A seed that missed the rotation may know no member, and then would never call. */
 static void search_with_dropped_key(struct kith_node *n, const struct kith_addr *addr)
 {
-	const struct kith_gate *gates[KITH_ANNOUNCED_KEYS_MAX];
-
-	if (n->now < n->handouts->next_search_at || n->own->is_over ||
-	    (kith_cluster_keys_in_grace(n, gates) == 0 && !kith_mesh_dials_with_second_key(n)))
-		return;
 	n->handouts->next_search_at = n->now + n->timing.period;
 	(void)kith_stream_dial(n, addr, KITH_STREAM_FOR_OUTDATED, NULL, 0);
+}
+
+/* The other end has hung up after m1, so it may have missed a step and accept only a former key. */
+static void on_hang_up(struct kith_node *n, const struct kith_stream *s)
+{
+	const struct kith_gate *gates[KITH_FORMER_KEYS_MAX];
+	const uint32_t former_keys = n->own->is_over ? 0 : kith_handshake_former_keys(n, gates);
+
+	if (s->id == n->handouts->delivery && s->seed < former_keys)
+		call_hub(n, &s->addr, &s->want, s->seed + 1);
+	else if ((s->purpose == KITH_STREAM_FOR_SEED || s->purpose == KITH_STREAM_FOR_LOST) &&
+		 former_keys > 0 && n->now >= n->handouts->next_search_at)
+		search_with_dropped_key(n, &s->addr);
 }
 
 void kith_handout_on_end(struct kith_node *n, const struct kith_stream *s,
@@ -162,9 +182,8 @@ void kith_handout_on_end(struct kith_node *n, const struct kith_stream *s,
 
 		h->is_fetching = false;
 		h->next_fetch_at = n->now + (doublings > 0 ? n->timing.period / 4 << doublings : 0);
-	} else if ((s->purpose == KITH_STREAM_FOR_SEED || s->purpose == KITH_STREAM_FOR_LOST) &&
-		   s->state == KITH_STREAM_WAITS_M2 && result == KITH_SEED_CLOSED) {
-		search_with_dropped_key(n, &s->addr);
+	} else if (s->state == KITH_STREAM_WAITS_M2 && result == KITH_SEED_CLOSED) {
+		on_hang_up(n, s);
 	}
 }
 

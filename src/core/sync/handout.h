@@ -19,7 +19,7 @@ struct kith_handouts {
 	uint8_t failures;    /* fetches in a row that brought nothing */
 	uint32_t deliveries; /* attempts to bring a hub the announcement delivered_number */
 	uint64_t delivered_number;
-	uint64_t delivery; /* the stream of the last attempt */
+	uint64_t delivery; /* the stream of the last call to a hub */
 	kith_us next_fetch_at, next_search_at, next_delivery_at;
 };
 

@@ -9,7 +9,14 @@
 #define KITH_CORE_HANDSHAKE_H
 
 #include "core/transport/stream.h"
+#include "seal/announcement.h"
 
+enum { KITH_FORMER_KEYS_MAX = KITH_ANNOUNCED_KEYS_MAX + 1 };
+
+/* Lists the keys that a member may still use if it has missed a step of a rotation, and returns
+ * their number. */
+uint32_t kith_handshake_former_keys(const struct kith_node *n,
+				    const struct kith_gate *out[KITH_FORMER_KEYS_MAX]);
 /* Initiator: the connection is up. */
 void kith_handshake_begin(struct kith_node *n, struct kith_stream *s);
 /* Responder: m1 is here, later m3 of len bytes. Initiator: m2. False: the stream is gone. */
