@@ -3,6 +3,9 @@
 #include "unit/core/core_suspects.h"
 
 #include "core/detector/dispute.h"
+#include "core/detector/step.h"
+#include "core/detector/timeout.h"
+#include "core/members/ring.h"
 
 /* S of this scene: five members or so. */
 static kith_us patience(const struct scene *s)
@@ -174,6 +177,45 @@ static void who_returns_from_failed_disputes_nothing(void **state)
 	fix_end(&s.f);
 }
 
+/* Returns whether the step of a round that is meant to introduce the node does so. */
+static bool is_introduced(struct scene *s)
+{
+	struct kith_round round = {.target = s->t, .kind = KITH_ROUND_EXPRESS, .pings = 1};
+	const uint64_t before = s->f.n->stats.intros_sent;
+
+	kith_step_send(s->f.n, &round, KITH_DO_PING | KITH_DO_INTRO);
+	return s->f.n->stats.intros_sent > before;
+}
+
+/* A newcomer cannot open the pings of a node that it has yet to learn. */
+static void a_false_verdict_on_an_unheard_member_brings_it_an_introduction(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	scene_setup(&s, 8);
+	for (uint32_t i = 2; kith_ring_observes(s.f.n, s.t); i++) {
+		assert_in_range(i, 2, 7);
+		s.target = s.more[i];
+		s.t = person_peer(&s.f, &s.target);
+	}
+	s.t->heard_session = false;
+	other_says(&s, 0, SILENT);
+	assert_false(is_introduced(&s)); /* that is left to the observers */
+	for (int i = 0; i < 4; i++) {
+		passes(&s, 3 * KITH_SECOND);
+		own_failure(&s, SILENT, true);
+	}
+	assert_int_equal(s.t->status, KITH_STATUS_FAILED);
+	refutes(&s);
+	other_says(&s, 0, SILENT);
+	s.t->heard_session = true;
+	assert_false(is_introduced(&s));
+	s.t->heard_session = false;
+	assert_true(is_introduced(&s));
+	fix_end(&s.f);
+}
+
 static void what_is_not_said_counts_for_nothing(void **state)
 {
 	struct scene s;
@@ -292,6 +334,7 @@ int main(void)
 		cmocka_unit_test(words_of_the_disputed_make_nobody_disputed),
 		cmocka_unit_test(who_is_alone_does_not_wait_for_a_word),
 		cmocka_unit_test(who_returns_from_failed_disputes_nothing),
+		cmocka_unit_test(a_false_verdict_on_an_unheard_member_brings_it_an_introduction),
 		cmocka_unit_test(what_is_not_said_counts_for_nothing),
 		cmocka_unit_test(what_is_told_of_it_again_and_again_is_told_seldom),
 		cmocka_unit_test(its_own_words_are_not_passed_on),
