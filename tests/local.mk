@@ -34,6 +34,7 @@ AM_TESTS_ENVIRONMENT = \
 quick_scripts =
 quick_programs =
 ci_scripts =
+ci_programs =
 slow_scripts =
 slow_programs =
 
@@ -57,8 +58,8 @@ include %D%/lint/local.mk
 dist_check_SCRIPTS += $(slow_scripts) $(ci_scripts) $(quick_scripts)
 TESTS += $(slow_scripts) $(ci_scripts) $(quick_scripts)
 if HAVE_CMOCKA
-check_PROGRAMS += $(slow_programs) $(quick_programs)
-TESTS += $(slow_programs) $(quick_programs)
+check_PROGRAMS += $(slow_programs) $(ci_programs) $(quick_programs)
+TESTS += $(slow_programs) $(ci_programs) $(quick_programs)
 endif
 
 # make check-tiers and make distcheck-tiers run the tests of TIERS. ONLY and OMIT name folders of tests/.
@@ -71,7 +72,7 @@ choose_tests = \
 	for tier in $(TIERS); do \
 		case $$tier in \
 		quick) printf '%s\n' $(quick_scripts) $(quick_programs) ;; \
-		ci) printf '%s\n' $(ci_scripts) ;; \
+		ci) printf '%s\n' $(ci_scripts) $(ci_programs) ;; \
 		slow) printf '%s\n' $(slow_scripts) $(slow_programs) ;; \
 		*) echo "'$$tier' is not a tier: use quick, ci or slow" >&2 ;; \
 		esac; \
@@ -92,5 +93,5 @@ check-short:
 # Scripts are left out, because they start programs of their own.
 check-valgrind:
 	@test -n '$(VALGRIND)' || { echo 'valgrind was not found; on Debian: apt-get install valgrind.'; exit 1; }
-	@$(MAKE) $(AM_MAKEFLAGS) check-tiers quick_scripts= \
+	@$(MAKE) $(AM_MAKEFLAGS) check-short quick_scripts= ci_scripts= \
 		LOG_COMPILER='$(LIBTOOL) --mode=execute $(VALGRIND) -q --leak-check=full --errors-for-leak-kinds=definite,indirect --error-exitcode=99'

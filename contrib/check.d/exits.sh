@@ -41,7 +41,7 @@ judge_tests() {
 run_tests() {
 	build_copy "$1" all || return
 	rm -f "${build:?}"/tests/*/*.trs
-	make -C "$build" -j$((3 * ${jobs:?})) check-tiers TIERS='quick ci slow' quick_programs= \
+	make -C "$build" -j$((3 * ${jobs:?})) check-tiers TIERS='quick ci slow' quick_programs= ci_programs= \
 		ONLY='api cli compat daemon lab sweep' >"$build/out" 2>&1
 	judge_tests
 }

@@ -41,7 +41,7 @@ build() {
 
 # The slow unit tests would take a quarter of an hour each under qemu.
 unit_tests() {
-	make -k -C "$build" -j"$jobs" check-tiers ONLY=unit CFLAGS=-O0 LOG_COMPILER="$qemu" \
+	make -k -C "$build" -j"$jobs" check-short ONLY=unit CFLAGS=-O0 LOG_COMPILER="$qemu" \
 		>"$tmp/unit.log" 2>&1 && return
 	grep -E '^(FAIL|ERROR)|error' "$tmp/unit.log"
 	false

@@ -11,7 +11,7 @@ from harness import check_none, finish
 
 TOP = Path(os.environ["top_srcdir"])
 # tests/unit/local.mk and tests/fuzz/local.mk add the last two lists to the quick tier.
-TIER_LIST = r"(?:quick|ci|slow)_scripts|(?:quick|slow)_programs|unit_tests|fuzz_programs"
+TIER_LIST = r"(?:quick|ci|slow)_(?:scripts|programs)|unit_tests|fuzz_programs"
 # A script is a test if it prints a TAP plan, or hands over to code that does.
 PLAN = r"done_testing$|[\"']1\.\.[{%]|^ *finish\(\)|^ *run\(scene|exec sh "
 

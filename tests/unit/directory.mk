@@ -21,7 +21,7 @@ if HAVE_DNS
 if HAVE_HTTP
 unit_tests += %D%/directory/test_directory_alone
 tests_unit_directory_test_directory_alone_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
-unit_tests += %D%/directory/test_directory_candidates
+ci_programs += %D%/directory/test_directory_candidates
 tests_unit_directory_test_directory_candidates_LDADD = libkith_agent.la libkith_dnsclient.la $(dns_libs) \
 	$(churn_ldadd) $(PTHREAD_LIBS)
 unit_tests += %D%/directory/test_directory_closed
@@ -32,11 +32,11 @@ unit_tests += %D%/directory/test_directory_grade
 tests_unit_directory_test_directory_grade_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/directory/test_directory_memo
 tests_unit_directory_test_directory_memo_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
-unit_tests += %D%/directory/test_directory_pause
+ci_programs += %D%/directory/test_directory_pause
 tests_unit_directory_test_directory_pause_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
 unit_tests += %D%/directory/test_directory_regions
 tests_unit_directory_test_directory_regions_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
-unit_tests += %D%/directory/test_directory_sieve
+ci_programs += %D%/directory/test_directory_sieve
 tests_unit_directory_test_directory_sieve_LDADD = libkith_dnsclient.la $(dns_libs) $(churn_ldadd)
 endif
 endif

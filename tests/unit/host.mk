@@ -28,7 +28,7 @@ tests_unit_host_test_host_seeds_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_no
 	-Wl,--wrap=kith_node_view,--wrap=kith_node_members,--wrap=kith_node_reach,--wrap=kith_node_set_seeds \
 	-Wl,--wrap=kith_node_self,--wrap=getaddrinfo
 
-unit_tests += %D%/host/test_host_spare
+ci_programs += %D%/host/test_host_spare
 tests_unit_host_test_host_spare_LDADD = $(host_ldadd)
 tests_unit_host_test_host_spare_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_view \
 	-Wl,--wrap=kith_node_members,--wrap=kith_node_member,--wrap=kith_node_reach,--wrap=kith_node_seeds
@@ -38,7 +38,7 @@ tests_unit_host_test_host_sources_LDADD = $(host_ldadd)
 tests_unit_host_test_host_sources_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_is_hub \
 	-Wl,--wrap=kith_node_seeds,--wrap=kith_route_source
 
-unit_tests += %D%/host/test_host_port_choice
+ci_programs += %D%/host/test_host_port_choice
 tests_unit_host_test_host_port_choice_LDADD = $(host_ldadd)
 tests_unit_host_test_host_port_choice_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_mesh,--wrap=kith_node_stats \
 	-Wl,--wrap=kith_node_symptoms,--wrap=kith_node_members,--wrap=kith_node_member,--wrap=kith_node_port_ping

@@ -143,5 +143,5 @@ tests_unit_query_front_dns_test_query_dns_peers_LDADD = $(dns_ldadd)
 
 endif
 
-unit_tests += %D%/query/state/test_query_feed
+ci_programs += %D%/query/state/test_query_feed
 tests_unit_query_state_test_query_feed_LDADD = libkith_copies.la libkith_exchange.la $(query_ldadd)
