@@ -213,6 +213,8 @@ static void a_false_verdict_on_an_unheard_member_brings_it_an_introduction(void 
 	assert_false(is_introduced(&s));
 	s.t->heard_session = false;
 	assert_true(is_introduced(&s));
+	s.t->ledger->flap.failed_epoch--; /* the verdict was true, and the member has restarted */
+	assert_false(is_introduced(&s));
 	fix_end(&s.f);
 }
 
