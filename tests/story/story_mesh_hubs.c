@@ -145,16 +145,18 @@ static void one_attempt_finds_the_key_of_a_hub_that_missed_many_rotations(void *
 	cluster_free(&c);
 }
 
-static void a_hub_that_refuses_every_key_gets_few_calls(void **state)
+static void a_hub_that_refuses_every_key_is_called_once_a_minute(void **state)
 {
 	struct cluster *c = after_missed_rotations(0);
 	const uint64_t *refused = &cluster_node(c, HUB)->stats.drops.unknown_key;
-	const uint64_t before = *refused;
+	uint64_t before;
 
 	(void)state;
-	cluster_run(c, 16 * 3 * MISSED_ROTATIONS * S);
+	cluster_run(c, 300 * S);
+	before = *refused;
+	cluster_run(c, 10 * 64 * S);
 	assert_int_equal(cluster_announcement(c, HUB).number, 0);
-	assert_in_range(*refused - before, MISSED_ROTATIONS, 8 * MISSED_ROTATIONS);
+	assert_in_range(*refused - before, 9 * MISSED_ROTATIONS, 15 * MISSED_ROTATIONS);
 	cluster_free(&c);
 }
 
@@ -380,7 +382,7 @@ int main(void)
 		cmocka_unit_test(laptops_bring_no_keys_that_another_hub_has),
 		cmocka_unit_test(a_laptop_brings_its_keys_to_a_hub_that_missed_a_step),
 		cmocka_unit_test(one_attempt_finds_the_key_of_a_hub_that_missed_many_rotations),
-		cmocka_unit_test(a_hub_that_refuses_every_key_gets_few_calls),
+		cmocka_unit_test(a_hub_that_refuses_every_key_is_called_once_a_minute),
 		cmocka_unit_test(a_laptop_with_a_further_key_still_reaches_its_hub),
 		cmocka_unit_test(a_hub_saves_its_relay_account_for_failures),
 		cmocka_unit_test(a_probe_of_a_distant_laptop_asks_one_hub),

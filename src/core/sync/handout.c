@@ -17,7 +17,10 @@
 #include <kith/rotation.h>
 #include <string.h>
 
-enum { DOUBLINGS_MAX = 6 }; /* of a quarter period */
+enum {
+	DOUBLINGS_MAX = 6, /* of a quarter period */
+	DELIVERY_PERIODS_MAX = 64
+};
 
 static bool is_ahead(const struct kith_node *n, const struct kith_peer *p)
 {
@@ -42,17 +45,15 @@ static const struct kith_peer *pick_source(struct kith_node *n, const struct kit
 	return heard;
 }
 
-/* Each call adds its own wait, so a hub that refuses many keys gets no more calls on average.
- * `former_key` counts from 1, and 0 is the current key. */
+/* Each call adds its own wait, for a hub that refuses many keys. The other hubs wait too, so the
+ * sum has a limit. `former_key` counts from 1, and 0 is the current key. */
 static void call_hub(struct kith_node *n, const struct kith_addr *addr, const struct kith_mid *hub,
 		     uint32_t former_key)
 {
 	struct kith_handouts *h = n->handouts;
-	/* The wait doubles after each pair of attempts, up to 16 periods. */
-	const int doublings = h->deliveries < 7 ? (int)(h->deliveries - 1) / 2 : 3;
-	const kith_us wait_us = 2 * n->timing.period << doublings;
 
-	h->next_delivery_at += wait_us;
+	h->next_delivery_at = kith_us_min(h->next_delivery_at + h->delivery_wait_us,
+					  n->now + DELIVERY_PERIODS_MAX * n->timing.period);
 	h->delivery = kith_stream_dial(
 		n, addr, former_key == 0 ? KITH_STREAM_FOR_SYNC : KITH_STREAM_FOR_OUTDATED, hub,
 		former_key);
@@ -70,6 +71,8 @@ static void bring_keys(struct kith_node *n, const struct kith_peer *p)
 	    !kith_budget_allows(n, p, KITH_TRAFFIC_SYNC))
 		return;
 	h->delivered_number = n->own->body.key_number;
+	/* The wait doubles after each pair of attempts, up to 16 periods. */
+	h->delivery_wait_us = 2 * n->timing.period << (h->deliveries < 6 ? h->deliveries / 2 : 3);
 	h->deliveries++;
 	h->next_delivery_at = n->now;
 	call_hub(n, &p->record->body.addrs[p->addr_index], &p->record->mid, 0);

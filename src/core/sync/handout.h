@@ -20,6 +20,7 @@ struct kith_handouts {
 	uint32_t deliveries; /* attempts to bring a hub the announcement delivered_number */
 	uint64_t delivered_number;
 	uint64_t delivery; /* the stream of the last call to a hub */
+	kith_us delivery_wait_us;
 	kith_us next_fetch_at, next_search_at, next_delivery_at;
 };
 
