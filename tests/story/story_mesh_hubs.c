@@ -83,6 +83,21 @@ static void requests_make_a_member_sign_at_most_twice_a_minute(void **state)
 	cluster_free(&c);
 }
 
+static void a_busy_laptop_takes_back_a_member_that_it_has_forgotten(void **state)
+{
+	struct cluster *c = mesh_running(1, 0, 2);
+
+	(void)state;
+	cluster_cut_off(c, BOB);
+	cluster_wait_status(c, ANN, BOB, KITH_STATUS_FAILED, 20 * S);
+	cluster_run(c, 660 * S); /* the suspicions expire, so Bob has nothing to refute */
+	assert_int_equal(cluster_forget(c, ANN, BOB), 0);
+	cluster_node(c, ANN)->load.mass_join_until = KITH_NEVER;
+	cluster_reconnect(c, BOB);
+	cluster_wait_status(c, ANN, BOB, KITH_STATUS_ALIVE, 30 * S);
+	cluster_free(&c);
+}
+
 static void laptops_bring_no_keys_that_another_hub_has(void **state)
 {
 	struct cluster *c = mesh_running(2, 0, 1);
@@ -379,6 +394,7 @@ int main(void)
 		cmocka_unit_test(a_hub_that_stops_does_not_count_on_the_others),
 		cmocka_unit_test(queries_from_an_office_pass_through_a_hub),
 		cmocka_unit_test(requests_make_a_member_sign_at_most_twice_a_minute),
+		cmocka_unit_test(a_busy_laptop_takes_back_a_member_that_it_has_forgotten),
 		cmocka_unit_test(laptops_bring_no_keys_that_another_hub_has),
 		cmocka_unit_test(a_laptop_brings_its_keys_to_a_hub_that_missed_a_step),
 		cmocka_unit_test(one_attempt_finds_the_key_of_a_hub_that_missed_many_rotations),
