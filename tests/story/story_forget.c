@@ -5,6 +5,8 @@
  */
 #include "story/story.h"
 
+#include "sim/world/offers.h"
+
 enum { HERE = 0, GONE = 4 };
 
 static uint64_t syncs_of(struct cluster *c, uint32_t i)
@@ -40,6 +42,37 @@ static void a_forgotten_member_stays_away(void **state)
 	for (i = 1; i < 4; i++)
 		assert_int_equal(cluster_status(c, i, GONE), KITH_STATUS_FAILED);
 	cluster_wait_equal_roots(c, 1);
+	cluster_free(&c);
+}
+
+/* Returns a host whose id has a first nibble of its own. */
+static uint32_t sole_owner_of_a_range(const struct cluster *c)
+{
+	uint32_t counts[16] = {0}, i;
+
+	for (i = 0; i < c->count; i++)
+		counts[c->nodes[i].mid.b[0] >> 4]++;
+	for (i = HERE + 1; i < c->count && counts[c->nodes[i].mid.b[0] >> 4] > 1; i++)
+		continue;
+	assert_in_range(i, HERE + 1, c->count - 1);
+	return i;
+}
+
+/* Over 16 members are compared by ranges, and the forgotten member leaves its range empty. */
+static void a_missed_last_service_does_not_keep_the_digests_apart(void **state)
+{
+	struct cluster *c = story_joined(20, 1705);
+	const uint32_t gone = sole_owner_of_a_range(c);
+
+	(void)state;
+	cluster_cut_off(c, HERE);
+	assert_int_equal(cluster_offer(c, gone, "web", 80, 0), 0);
+	cluster_run(c, S);
+	cluster_power_off(c, gone);
+	cluster_wait_status(c, HERE, gone, KITH_STATUS_FAILED, 120 * S);
+	assert_int_equal(cluster_forget(c, HERE, gone), 0);
+	cluster_reconnect(c, HERE);
+	cluster_wait_equal_roots(c, 120 * S);
 	cluster_free(&c);
 }
 
@@ -161,6 +194,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_forgotten_member_stays_away),
+		cmocka_unit_test(a_missed_last_service_does_not_keep_the_digests_apart),
 		cmocka_unit_test(one_that_lives_comes_back),
 		cmocka_unit_test(the_living_are_not_forgotten),
 		cmocka_unit_test(in_the_end_all_have_forgotten),

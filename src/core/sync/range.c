@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "core/members/ring.h"
 #include "core/members/root.h"
+#include "core/members/tomb.h"
 #include "core/runtime/state.h"
 #include <string.h>
 
@@ -48,9 +49,27 @@ void kith_range_stretch(const struct kith_node *n, const struct kith_range *r, u
 		++*to;
 }
 
+/* Returns a bit for each part with a tombstone that counts in the root. Such a part must not look
+ * empty, because the peer would send no list, and only a list corrects the tombstone's leaf. */
+static uint32_t parts_with_tombstones(const struct kith_node *n, const struct kith_range *r)
+{
+	uint32_t parts = 0;
+
+	for (uint32_t i = 0; n->tombs->counted > 0 && i < n->tombs->count; i++) {
+		const struct kith_tomb *t = &n->tombs->table[i];
+		const struct kith_range around = kith_range_at(t->mid.b, r->depth);
+		const uint8_t byte = t->mid.b[r->depth / 2];
+
+		if (t->counts && memcmp(&around.lo, &r->lo, sizeof(r->lo)) == 0)
+			parts |= 1U << (r->depth % 2 == 0 ? byte >> 4 : byte & 0x0f);
+	}
+	return parts;
+}
+
 void kith_range_digests(const struct kith_node *n, const struct kith_range *r,
 			 uint8_t digests[KITH_RANGE_PARTS * 8])
 {
+	const uint32_t buried = parts_with_tombstones(n, r);
 	uint64_t sums[KITH_RANGE_PARTS] = {0};
 	uint32_t counts[KITH_RANGE_PARTS] = {0}, at, to;
 	uint8_t i;
@@ -69,7 +88,7 @@ void kith_range_digests(const struct kith_node *n, const struct kith_range *r,
 		}
 	}
 	for (i = 0; i < KITH_RANGE_PARTS; i++)
-		if (counts[i] == 0)
+		if (counts[i] == 0 && (buried >> i & 1) == 0)
 			memset(digests + i * 8, 0, 8);
 		else
 			kith_peers_digest(sums[i], counts[i], digests + i * 8);

@@ -28,7 +28,7 @@ struct kith_range kith_range_part(const struct kith_range *r, uint8_t nibble);
 /* Where the ring enters the range and where it has left it. */
 void kith_range_stretch(const struct kith_node *n, const struct kith_range *r, uint32_t *from,
 			uint32_t *to);
-/* Eight bytes about the owners of each part; zero where there is none. */
+/* Eight bytes about the owners of each part; zero where there is none, and no tombstone counts. */
 void kith_range_digests(const struct kith_node *n, const struct kith_range *r,
 			uint8_t digests[KITH_RANGE_PARTS * 8]);
 
