@@ -23,6 +23,7 @@ from lab import BOUND_S, PORT, Lab, Net, Unavailable, _ready, check, finish, say
 
 CONF = "[http]\nlisten = 127.0.0.1:8500\n[answers]\nwhen-alone = keep\n[timing]\nforget-after = 1m\n"
 FAST = "probe-interval = 300ms\nprobe-timeout = 100ms\nrelay-timeout = 150ms\n"
+OTHER_PORT = PORT + 6
 NAME = "web.service.kith.internal"
 
 
@@ -31,7 +32,9 @@ async def wait(condition, claim):
 
 
 async def firewall(site, verb):
-    command = f"for end in sport dport; do ip rule {verb} $end {PORT} blackhole; done"
+    # Without the last rule, spare ports would reach the other member, which would relay between all.
+    rules = f"sport {PORT}", f"dport {PORT}", f"ipproto udp dport {OTHER_PORT}"
+    command = " && ".join(f"ip rule {verb} {rule} blackhole" for rule in rules)
     await asyncio.gather(*(machine.run(command) for machine in site.machines))
 
 
@@ -102,7 +105,7 @@ async def close_port_beside(site, other, closed_s):
         check(f"{when}, the host that failed earlier stays out",
               front.host.kith("services", "old")["total"] == 0)
 
-    conf = Path(other.host.conf).read_text("utf-8") + f"[network]\nlisten = 0.0.0.0:{PORT + 6}\n"
+    conf = Path(other.host.conf).read_text("utf-8") + f"[network]\nlisten = 0.0.0.0:{OTHER_PORT}\n"
     other.host.conf = other.write("kith.conf", conf)
     await other.start_kithd()
     await front.run(f"kith wait 'member {other.name} alive'")
