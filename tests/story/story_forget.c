@@ -58,13 +58,11 @@ static uint32_t sole_owner_of_a_range(const struct cluster *c)
 	return i;
 }
 
-/* Over 16 members are compared by ranges, and the forgotten member leaves its range empty. */
-static void a_missed_last_service_does_not_keep_the_digests_apart(void **state)
+static void forget_after_a_missed_service(uint32_t hosts)
 {
-	struct cluster *c = story_joined(20, 1705);
+	struct cluster *c = story_joined(hosts, 1705);
 	const uint32_t gone = sole_owner_of_a_range(c);
 
-	(void)state;
 	cluster_cut_off(c, HERE);
 	assert_int_equal(cluster_offer(c, gone, "web", 80, 0), 0);
 	cluster_run(c, S);
@@ -74,6 +72,14 @@ static void a_missed_last_service_does_not_keep_the_digests_apart(void **state)
 	cluster_reconnect(c, HERE);
 	cluster_wait_equal_roots(c, 120 * S);
 	cluster_free(&c);
+}
+
+/* A sync lists up to 16 members, and compares more by ranges. */
+static void a_missed_last_service_does_not_keep_the_digests_apart(void **state)
+{
+	(void)state;
+	for (uint32_t hosts = 16; hosts <= 18; hosts++)
+		forget_after_a_missed_service(hosts);
 }
 
 static void one_that_lives_comes_back(void **state)

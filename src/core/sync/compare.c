@@ -137,7 +137,7 @@ void kith_compare_question(const struct kith_node *n, const struct kith_question
 	m->hi = out->hi.b;
 	m->blob.p = out->blob;
 	kith_range_stretch(n, r, &at, &to);
-	if (to - at <= listed) {
+	if (to - at <= listed && kith_range_tombstones(n, r) == 0) {
 		m->kind = KITH_MSG_LIST;
 		for (; at < to; at++, m->blob.len += ENTRY) {
 			const struct kith_mid *mid = &kith_ring_at(n, at)->record->mid;

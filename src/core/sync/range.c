@@ -49,19 +49,17 @@ void kith_range_stretch(const struct kith_node *n, const struct kith_range *r, u
 		++*to;
 }
 
-/* Returns a bit for each part with a tombstone that counts in the root. Such a part must not look
- * empty, because the peer would send no list, and only a list corrects the tombstone's leaf. */
-static uint32_t parts_with_tombstones(const struct kith_node *n, const struct kith_range *r)
+uint32_t kith_range_tombstones(const struct kith_node *n, const struct kith_range *r)
 {
-	uint32_t parts = 0;
+	const struct kith_mid hi = kith_range_last(r);
+	uint32_t parts = 0, left = r->depth < KITH_MID_NIBBLES ? n->tombs->counted : 0;
 
-	for (uint32_t i = 0; n->tombs->counted > 0 && i < n->tombs->count; i++) {
-		const struct kith_tomb *t = &n->tombs->table[i];
-		const struct kith_range around = kith_range_at(t->mid.b, r->depth);
-		const uint8_t byte = t->mid.b[r->depth / 2];
-
-		if (t->counts && memcmp(&around.lo, &r->lo, sizeof(r->lo)) == 0)
-			parts |= 1U << (r->depth % 2 == 0 ? byte >> 4 : byte & 0x0f);
+	for (const struct kith_tomb *t = n->tombs->table; left > 0; t++) {
+		if (!t->counts)
+			continue;
+		left--;
+		if (memcmp(&t->mid, &r->lo, sizeof(hi)) >= 0 && memcmp(&t->mid, &hi, sizeof(hi)) <= 0)
+			parts |= 1U << (t->mid.b[r->depth / 2] >> (r->depth % 2 == 0 ? 4 : 0) & 0x0f);
 	}
 	return parts;
 }
@@ -69,7 +67,7 @@ static uint32_t parts_with_tombstones(const struct kith_node *n, const struct ki
 void kith_range_digests(const struct kith_node *n, const struct kith_range *r,
 			 uint8_t digests[KITH_RANGE_PARTS * 8])
 {
-	const uint32_t buried = parts_with_tombstones(n, r);
+	const uint32_t buried = kith_range_tombstones(n, r);
 	uint64_t sums[KITH_RANGE_PARTS] = {0};
 	uint32_t counts[KITH_RANGE_PARTS] = {0}, at, to;
 	uint8_t i;

@@ -28,6 +28,9 @@ struct kith_range kith_range_part(const struct kith_range *r, uint8_t nibble);
 /* Where the ring enters the range and where it has left it. */
 void kith_range_stretch(const struct kith_node *n, const struct kith_range *r, uint32_t *from,
 			uint32_t *to);
+/* Returns a bit for each part with a tombstone that counts in the root. Only the peer's list can
+ * correct the leaf of such a tombstone, so the node neither lists that range nor calls it empty. */
+uint32_t kith_range_tombstones(const struct kith_node *n, const struct kith_range *r);
 /* Eight bytes about the owners of each part; zero where there is none, and no tombstone counts. */
 void kith_range_digests(const struct kith_node *n, const struct kith_range *r,
 			uint8_t digests[KITH_RANGE_PARTS * 8]);
