@@ -114,9 +114,7 @@ def drop_made_tags(body):
 
 
 @listed("Addresses")
-def publish_addresses(body, host, agent, is_external):
-    has_further_address = agent and not is_external and any(
-        service["Address"] == SECOND_INTERFACE for service in agent.services.values())
+def publish_addresses(body, host, is_external):
     replaced = [host.name, "localhost", "127.0.0.1"] if is_external else own_names(host)
     for service, prefix in services_in(body):
         address, tagged = service[prefix + "Address"], service.get(prefix + "TaggedAddresses") or {}
@@ -127,7 +125,7 @@ def publish_addresses(body, host, agent, is_external):
                 entry["Address"] = scheme + (address if is_kept else host.address()) + rest
             elif tagged_host == FOREIGN and not is_external:
                 del tagged[name]
-        if address in replaced and address != SECOND_INTERFACE or address == "" and has_further_address:
+        if address in replaced and address != SECOND_INTERFACE:
             service[prefix + "Address"] = host.address()
 
 
@@ -212,5 +210,5 @@ def expected(body, path, host, agent, is_local, is_external):
             check["Type"] = agent.checks[check["CheckID"]]["Type"]
         add_overall_check(body, host.name)
     else:
-        publish_addresses(body, host, agent, is_external)
+        publish_addresses(body, host, is_external)
     return normalised(body, path)

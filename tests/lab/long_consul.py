@@ -207,9 +207,10 @@ def compare_all(lab):
         check(f"episode {number}: kithd answers as Consul does", not why, why)
         pair.clear(episode)
     say(f"{pair.writes} writes, {pair.reads} reads, {pair.wakes} woken watches")
+    differences = PAGE.read_text().split(".Ss Differences from Consul")[1].split("\n.El\n")[0]
     for entry, count in sorted(LISTED.items()):
         check(f"kith-consul(7) lists the difference {entry}, seen {count} times",
-              f"\n.It {entry}\n" in PAGE.read_text())
+              any(f"\n{macro} {entry}\n" in differences for macro in (".It", ".Sx")))
 
 
 def same_requests(lab):
