@@ -83,7 +83,7 @@ plant "a refutation does not raise the sequence" src/core/local/own.c \
 plant "the replay window accepts the newest packet twice" src/seal/session.c \
 	's/if (ctr > w->last)$/if (ctr >= w->last)/'
 plant "a relay's nack counts as the target's ack" src/core/detector/probe.c \
-	's/^\t\t\tr->nacks++;/\t\t\tr->nacks++, succeed(n, r, KITH_ANSWER_RETRIED);/'
+	's/^\t\t\tr->nacks++;/\t\t\tr->nacks++, succeed(n, r, KITH_ANSWER_RETRIED, true);/'
 plant "a tombstone blocks no record" src/core/members/tomb.c \
 	's/return t != NULL \&\& kith_incarnation_cmp/return t != NULL \&\& false \&\& kith_incarnation_cmp/'
 plant "an older record is accepted as new" src/core/ingest/store.c \
