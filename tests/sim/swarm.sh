@@ -52,6 +52,7 @@ check "a busy branch takes back a member that it has forgotten" \
 check "a branch whose hub answers only late still repairs its view" "$sim" swarm --clear --partial --seed 15710961
 check "a branch finds the key of a hub that missed three rotations" "$sim" swarm --clear --partial --seed 15720464
 check "a far newcomer learns of the hosts that have failed it" "$sim" swarm --clear --seed 15720179
+check "a branch finds a member gone whose leave all others forgot" "$sim" swarm --clear --partial --seed 15740563
 check "a site that lost power fetches its missed events without waiting for digests" \
 	"$sim" run --clear --seed 102 "$top_srcdir/tests/scenario/thin_link.scn"
 check "a starved host finds a killed daemon behind its killed successor" \

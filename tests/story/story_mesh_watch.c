@@ -385,6 +385,26 @@ static void a_laptop_probes_the_members_that_its_hub_has_long_forgotten(void **s
 	cluster_free(&c);
 }
 
+static void a_laptop_that_slept_through_a_forgotten_leave_finds_the_member_gone(void **state)
+{
+	struct cluster *c = mesh_running(1, 0, 4);
+
+	(void)state;
+	cluster_pause(c, 1);
+	cluster_cut_off(c, 1);
+	assert_int_equal(cluster_leave(c, 2), 0);
+	cluster_run(c, 10 * S);
+	cluster_power_off(c, 2);
+	for (uint32_t i = 0; i < c->count; i++)
+		if (i != 1 && i != 2)
+			assert_int_equal(cluster_forget(c, i, 2), 0);
+	cluster_run(c, 60 * S);
+	cluster_reconnect(c, 1);
+	cluster_resume(c, 1);
+	cluster_wait_status(c, 1, 2, KITH_STATUS_FAILED, 45 * S);
+	cluster_free(&c);
+}
+
 static void servers_keep_a_flow_open_only_without_a_hub(void **state)
 {
 	struct cluster *c = mesh_running(1, 1, 1);
@@ -490,6 +510,8 @@ int main(void)
 		cmocka_unit_test(no_probe_goes_through_a_hub_at_rest),
 		cmocka_unit_test(a_restarted_hub_still_reports_a_member_that_it_was_told_to_forget),
 		cmocka_unit_test(a_laptop_probes_the_members_that_its_hub_has_long_forgotten),
+		cmocka_unit_test(
+			a_laptop_that_slept_through_a_forgotten_leave_finds_the_member_gone),
 		cmocka_unit_test(servers_keep_a_flow_open_only_without_a_hub),
 		cmocka_unit_test(a_lapsed_flow_causes_no_greetings_no_failed_ping_and_no_isolation),
 		cmocka_unit_test(the_limits_of_a_hub_grow_with_its_neighbours),

@@ -7,6 +7,7 @@
 #include "core/members/peer.h"
 #include "core/members/ring.h"
 #include "core/members/tomb.h"
+#include "core/mesh/mesh.h"
 #include "core/runtime/state.h"
 #include "core/sync/range.h"
 #include "core/sync/sync.h"
@@ -250,7 +251,7 @@ bool kith_compare_list(struct kith_node *n, struct kith_stream *s, const struct 
 							    kith_get_u64(m->blob.p + i + 16));
 		}
 		c = is_same ? 0 : !has ? -1 : !have ? 1 : kith_ring_compare(n, at, &theirs);
-		if (c > 0)
+		if (c > 0 && !kith_mesh_keeps_leaf(n, &s->peer, &theirs))
 			kith_tomb_follow(n, &theirs, kith_get_u64(m->blob.p + i + 16));
 		if ((c < 0 && !kith_compare_tell(n, &y->todo, kith_ring_at(n, at))) ||
 		    (c > 0 && !kith_compare_need(n, y, &theirs)) ||
