@@ -103,7 +103,7 @@ static bool ask_about(struct kith_node *n, struct kith_sync *y, const struct kit
 {
 	void *q = y->questions;
 
-	/* No pair differs in more ranges than the larger table has members; ours may be smaller. */
+	/* Only the peer's tombstones, or a larger table there, make more ranges differ than this. */
 	if (y->question_count >= n->max_members) {
 		y->overflows = true;
 		return true;
