@@ -423,6 +423,21 @@ static void the_lead_follows_a_network_that_fails_and_returns(void **state)
 	cluster_free(&c);
 }
 
+static void another_lead_is_due_for_the_snapshot(void **state)
+{
+	struct cluster *c = with_two_networks();
+
+	(void)state;
+	c->net.plane_down[0] = true;
+	cluster_wait(c, 30 * S, has_unanswered, &(unsigned){1}, "the second address leads");
+	cluster_run(c, 60 * S);
+	cluster_keep(c, LAPTOP);
+	c->net.plane_down[0] = false;
+	cluster_wait(c, 6 * S, has_unanswered, &(unsigned){0}, "the first address leads");
+	assert_false(mesh_peer(c, LAPTOP, SERVER)->is_kept);
+	cluster_free(&c);
+}
+
 static void a_lost_address_is_retried_although_only_another_family_has_answered(void **state)
 {
 	struct cluster *c = with_two_networks();
@@ -567,6 +582,7 @@ int main(void)
 		cmocka_unit_test(an_address_that_moves_to_the_front_leads_with_its_first_answer),
 		cmocka_unit_test(a_new_address_gets_no_number_of_the_two_records_before),
 		cmocka_unit_test(another_address_leads_only_after_a_whole_series),
+		cmocka_unit_test(another_lead_is_due_for_the_snapshot),
 		cmocka_unit_test(the_lead_follows_a_network_that_fails_and_returns),
 		cmocka_unit_test(
 			a_lost_address_is_retried_although_only_another_family_has_answered),
