@@ -116,7 +116,7 @@ static bool differ(struct run *run, const char *format, ...)
 }
 
 /* A hub that has forgotten the member cannot pass its leave on to a branch with an older record. */
-static bool is_forgotten_by_hub(struct run *run, uint32_t who)
+static bool is_forgotten_by_hub(const struct run *run, uint32_t who)
 {
 	for (uint32_t i = 0; i < run->swarm.plan->hubs; i++)
 		if (is_live(run, i) && run->swarm.forgot[i][who].epoch != 0 &&
@@ -390,6 +390,15 @@ static bool follows(const struct run *run, uint32_t host, uint32_t origin)
 	return is_live(run, host) && cluster_status(run->swarm.cluster, host, origin) != CLUSTER_UNKNOWN;
 }
 
+/* The sites of a partial mesh exchange events through the hubs. */
+static bool is_carried(const struct run *run, uint32_t origin)
+{
+	for (uint32_t i = 0; i < run->swarm.plan->hubs; i++)
+		if (follows(run, i, origin))
+			return true;
+	return !is_forgotten_by_hub(run, origin);
+}
+
 /* An origin that lost its state can return in a lower epoch, to a host that had forgotten it. Nobody
  * fetches the events of the higher one. */
 static bool is_below_its_past(const struct run *run, uint32_t origin)
@@ -410,7 +419,7 @@ static bool have_same_events(const struct run *run, kith_us calm_us)
 		for (uint32_t host = 0; host < c->count; host++)
 			for (uint32_t peer = 0; peer < c->count; peer++)
 				if (follows(run, host, origin) && follows(run, peer, origin) &&
-				    !is_below_its_past(run, origin) &&
+				    !is_below_its_past(run, origin) && is_carried(run, origin) &&
 				    !watch_caught_up(c, host, peer, origin, calm_us))
 					return false;
 	return true;
