@@ -28,7 +28,7 @@ enum kith_probe_tcp { KITH_PROBE_TCP_PROVEN, KITH_PROBE_TCP_REFUSED, KITH_PROBE_
 void kith_probe_on_tcp(struct kith_node *n, uint64_t stream, enum kith_probe_tcp result);
 /* The network says that it could not deliver to `to`. */
 void kith_probe_unreachable(struct kith_node *n, const struct kith_addr *to, enum kith_unreachable why);
-/* All rounds end without a verdict: we were stopped. */
+/* All rounds end without a verdict. */
 void kith_probe_abort_all(struct kith_node *n);
 /* Ends the rounds that a local pause of this length has made unreliable. */
 void kith_probe_on_pause(struct kith_node *n, kith_us pause_us);

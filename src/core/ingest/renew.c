@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "core/ingest/renew.h"
 
+#include "core/detector/probe.h"
 #include "core/ingest/entry.h"
 #include "core/local/own.h"
 #include "core/local/rotate.h"
@@ -21,6 +22,9 @@ static void adopt(struct kith_node *n, struct kith_cert_fact *cert)
 {
 	struct kith_event e = {.kind = KITH_EVENT_RENEWED, .mid = n->own->secrets->identity.mid};
 
+	/* The members have ignored the running rounds, which would hold up new ones. */
+	if (kith_trust_is_over(n, &n->own->certificate->c))
+		kith_probe_abort_all(n);
 	kith_fact_ref(&cert->fact);
 	kith_fact_unref(n, &n->own->certificate->fact);
 	n->own->certificate = cert;
