@@ -390,10 +390,12 @@ static bool follows(const struct run *run, uint32_t host, uint32_t origin)
 	return is_live(run, host) && cluster_status(run->swarm.cluster, host, origin) != CLUSTER_UNKNOWN;
 }
 
-/* The sites of a partial mesh exchange events through the hubs. */
+/* The sites of a partial mesh exchange events through the hubs. The last signed list has only host 0. */
 static bool is_carried(const struct run *run, uint32_t origin)
 {
-	for (uint32_t i = 0; i < run->swarm.plan->hubs; i++)
+	const uint32_t hubs = run->swarm.cluster->hubs.len > 0 ? 1 : run->swarm.plan->hubs;
+
+	for (uint32_t i = 0; i < hubs; i++)
 		if (follows(run, i, origin))
 			return true;
 	return !is_forgotten_by_hub(run, origin);
