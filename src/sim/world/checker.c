@@ -24,6 +24,7 @@ enum {
 };
 
 static const kith_us under_way = 5 * KITH_SECOND; /* what a process wrote before its end */
+static const kith_us suspicion_life_us = 300 * KITH_SECOND;
 
 enum { UNKNOWN = KITH_STATUS_COUNT };
 
@@ -34,7 +35,7 @@ enum { WANTS_NEWER = 1, WANTS_EPOCH = 2, WANTS_ANSWER = 4 };
 struct pair {
 	uint32_t epoch, seq; /* kept when the member is forgotten */
 	uint64_t digest;
-	kith_us heard;
+	kith_us heard, since;
 	uint64_t walk; /* the last one that met it */
 	uint8_t status, told, wants; /* in the last walk; by the events; from the next walk */
 	bool is_quarantined;  /* by the events */
@@ -405,6 +406,8 @@ static void check_wishes(struct checker *k, uint32_t host, uint32_t who,
 	const struct ledger_entry *new = ledger_find(k->ledger, who, m, ledger_digest(m));
 	/* A host that has lost its stored epoch uses an old one again. */
 	const bool is_later_life = old != NULL && new != NULL && (new->life > old->life || new->is_twice);
+	const bool has_outlasted_evidence =
+		p->status == KITH_STATUS_SUSPECT && h->now - p->since >= suspicion_life_us;
 
 	if ((p->wants & WANTS_NEWER) && !is_newer)
 		broken(k, host, CHECKER_STATUS_BACK, "member %u is %s with its previous record, %u/%u",
@@ -414,7 +417,7 @@ static void check_wishes(struct checker *k, uint32_t host, uint32_t who,
 		       p->epoch, kith_status_name(m->status), m->epoch);
 	/* Two packets may come at one instant, and the answer be the second of them. */
 	if ((p->wants & WANTS_ANSWER) && !is_newer && m->heard == p->heard && m->heard != h->now &&
-	    h->answers_by_stream == h->streams_before && h->walk > h->forgives)
+	    h->answers_by_stream == h->streams_before && h->walk > h->forgives && !has_outlasted_evidence)
 		broken(k, host, CHECKER_STATUS_BACK,
 		       "member %u is %s again without a packet from it",
 		       who, kith_status_name(m->status));
@@ -486,6 +489,7 @@ void checker_member(struct checker *k, uint32_t host, uint32_t who, const struct
 	p->digest = digest;
 	p->status = p->told = (uint8_t)m->status;
 	p->heard = m->heard;
+	p->since = m->since;
 }
 
 void checker_walked(struct checker *k, uint32_t host, const struct kith_view *v)

@@ -35,7 +35,7 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	  "while it runs, with one signed since its start") \
 	X(OF_RECORD, "status-of-record", "a member is shown as left or restarting exactly when its record has that state") \
 	X(STATUS_BACK, "status-goes-back", "restarting ends only with a newer record; failed also with an answer; suspect also with " \
-	  "the revocation of an accuser") \
+	  "the revocation of an accuser, or after 300 s") \
 	X(LEAVE, "leave-is-final", "a member that left returns only in a later epoch") \
 	X(EVENTS, "events-follow-view", "the events are enough to reconstruct the members and their states") \
 	X(REVOKED, "revoked-is-gone", "a host never lists a member again after reporting it as revoked") \
