@@ -194,6 +194,18 @@ static void a_branch_pings_only_the_failed_members_that_it_has_reached(void **st
 	cluster_free(&c);
 }
 
+/* Among eight closed paths, the rare turns alone would come to each once in 48 s. */
+static void a_young_path_gets_more_than_the_rare_turns(void **state)
+{
+	struct cluster *c = mesh_new(1, 1, 8);
+
+	(void)state;
+	cluster_cut(c, 1, 2);
+	mesh_settle(c);
+	assert_in_range(mesh_sent(c, 2, cluster_addr(c, 1), 96 * S), 3, 8);
+	cluster_free(&c);
+}
+
 static void a_branch_greets_less_often_the_longer_a_path_is_closed(void **state)
 {
 	(void)state;
@@ -498,6 +510,7 @@ int main(void)
 			a_hub_learns_of_its_quarantine_from_branches_that_it_does_not_probe),
 		cmocka_unit_test(a_hub_learns_that_a_branch_cannot_connect_to_it),
 		cmocka_unit_test(a_branch_pings_only_the_failed_members_that_it_has_reached),
+		cmocka_unit_test(a_young_path_gets_more_than_the_rare_turns),
 		cmocka_unit_test(a_branch_greets_less_often_the_longer_a_path_is_closed),
 		cmocka_unit_test(a_server_that_pings_a_hub_now_and_then_is_not_watched_for_good),
 		cmocka_unit_test(a_hub_misses_a_dead_branch_within_a_period),
