@@ -38,6 +38,21 @@ static void an_early_ping_makes_the_next_one_no_more_urgent(void **state)
 	cluster_free(&c);
 }
 
+static void an_absence_does_not_postpone_the_next_ping(void **state)
+{
+	static const kith_us gaps_us[] = {S, S, 60 * S};
+	struct cluster *c = mesh_running(1, ANN, 0);
+	struct kith_node *n = cluster_node(c, HUB);
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(gaps_us) / sizeof(gaps_us[0]); i++) {
+		n->now += gaps_us[i];
+		kith_mesh_on_ping(n, mesh_peer(c, HUB, ANN));
+	}
+	assert_in_range(kith_mesh_watch_at(n, mesh_peer(c, HUB, ANN)) - n->now, S, 2 * S);
+	cluster_free(&c);
+}
+
 static void a_slow_branch_gets_little_more_than_keepalives(void **state)
 {
 	struct cluster *c = mesh_with_period(mesh_new(HUBS, 0, MANY), HUBS, 30 * S);
@@ -500,6 +515,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(hubs_probe_no_branch_that_keeps_its_own_period),
 		cmocka_unit_test(an_early_ping_makes_the_next_one_no_more_urgent),
+		cmocka_unit_test(an_absence_does_not_postpone_the_next_ping),
 		cmocka_unit_test(a_slow_branch_gets_little_more_than_keepalives),
 		cmocka_unit_test(only_a_lone_hub_has_turns_for_a_quick_branch_behind_nat),
 		cmocka_unit_test(hubs_that_are_half_of_the_members_have_turns_for_all),
