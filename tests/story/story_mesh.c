@@ -282,5 +282,5 @@ int main(void)
 		cmocka_unit_test(a_cluster_changes_the_setting_host_by_host),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return story_run(tests);
 }

@@ -328,5 +328,5 @@ int main(void)
 		cmocka_unit_test(a_newcomer_spreads_its_greetings),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return story_run(tests);
 }
