@@ -34,7 +34,7 @@ swarm_holds() {
 
 # story_fails NAME: the in-process test that MUTANTS.md names for the fault fails.
 story_fails() {
-	test=$(grep -F "| $1 |" "$top_srcdir/tests/sim/MUTANTS.md" | sed -n 's/.*| story \([a-z_]*\) |$/\1/p')
+	test=$(grep -F "| $1 |" "$top_srcdir/tests/sim/MUTANTS.md" | sed -n 's/.*| story \([a-z0-9_]*\) |$/\1/p')
 	[ -n "$test" ] || return 1
 	story=$(cd "$top_srcdir" && grep -lw "$test" tests/story/*.c) || return 1
 	build_copy "$1" "${story%.c}" || return 1

@@ -209,6 +209,8 @@ static void a_laptop_adds_no_address(void)
 	keep_addresses(c, 1, 1, INNER);
 	assert_true(kith_node_is_behind_nat(cluster_node(c, 0), &c->nodes[1].mid));
 	assert_true(cluster_node(c, 1)->nat->rest_us >= 120 * S); /* its tests become rare */
+	cluster_run(c, 150 * S);
+	assert_true(cluster_node(c, 1)->nat->rest_us > 120 * S);
 	cluster_free(&c);
 }
 
