@@ -38,6 +38,14 @@ _listeners = {}
 # ---- TAP
 
 
+def _reopen_stdout():
+    """A pool forks in a thread. During a print of another thread, the child inherits a locked stdout."""
+    sys.stdout = open(1, "w", encoding=sys.stdout.encoding, errors=sys.stdout.errors, closefd=False)
+
+
+os.register_at_fork(after_in_child=_reopen_stdout)
+
+
 class Skip(Exception):
     """Skips the current case; the text is the reason."""
 
