@@ -493,6 +493,8 @@ def tell_story(lab, story):
         else:
             check(f"{name}: all see all before it", False)
             lab.tell()
+    except harness.Skip as reason:
+        skip(name, reason)
     except Exception:  # pylint: disable=broad-exception-caught
         check(name, False, traceback.format_exc())
         lab.tell()
