@@ -83,39 +83,52 @@ static void each_has_the_ticket(void **state)
 	cluster_free(&c);
 }
 
+/* A host of a ticket for one runs, dies, and returns after its successor has joined. */
+static void replace_and_return(uint64_t seed, kith_us life_us, kith_us return_after_us)
+{
+	enum { SEED, OLD, NEW };
+	struct cluster *c = story_new(3, seed);
+	const uint32_t ticket = cluster_ticket_add(c, "ticket", "*");
+	struct cluster_authority *a = &c->authorities[ticket];
+	struct kith_vouching v;
+
+	assert_int_equal(kith_vouching_read(a->vouching, a->vouching_len, &v, NULL), 0);
+	v.live_max = 1;
+	assert_int_equal(kith_vouching_sign(&v, CLUSTER_UNIX_MS, c->authority_seed, c->cluster_name,
+					    a->vouching, &a->vouching_len), 0);
+	cluster_admit(c, OLD, ticket);
+	cluster_admit(c, NEW, ticket);
+	cluster_start(c, SEED);
+	cluster_start(c, OLD);
+	cluster_join(c, OLD, SEED);
+	cluster_run(c, life_us);
+	cluster_crash(c, OLD);
+	cluster_wait_status(c, SEED, OLD, KITH_STATUS_FAILED, 30 * S);
+	cluster_start(c, NEW);
+	cluster_join(c, NEW, SEED);
+	cluster_wait_status(c, SEED, NEW, KITH_STATUS_ALIVE, 10 * S);
+	cluster_run(c, return_after_us);
+	cluster_start(c, OLD);
+	cluster_join(c, OLD, SEED);
+	cluster_run(c, 12 * S); /* the checker knows no ticket limit, and later demands a return */
+	assert_int_equal(cluster_status(c, SEED, OLD), KITH_STATUS_FAILED);
+	cluster_free(&c);
+}
+
 /* The newcomer has only a report that the host it replaced has failed. */
 static void a_replaced_host_does_not_return_through_its_successor(void **state)
 {
-	enum { SEED, OLD, NEW };
-
 	(void)state;
-	for (uint64_t seed = 1310; seed < 1318; seed++) {
-		struct cluster *c = story_new(3, seed);
-		const uint32_t ticket = cluster_ticket_add(c, "ticket", "*");
-		struct cluster_authority *a = &c->authorities[ticket];
-		struct kith_vouching v;
+	for (uint64_t seed = 1310; seed < 1318; seed++)
+		replace_and_return(seed, 5 * S, 0);
+}
 
-		assert_int_equal(kith_vouching_read(a->vouching, a->vouching_len, &v, NULL), 0);
-		v.live_max = 1;
-		assert_int_equal(kith_vouching_sign(&v, CLUSTER_UNIX_MS, c->authority_seed, c->cluster_name,
-						    a->vouching, &a->vouching_len), 0);
-		cluster_admit(c, OLD, ticket);
-		cluster_admit(c, NEW, ticket);
-		cluster_start(c, SEED);
-		cluster_start(c, OLD);
-		cluster_join(c, OLD, SEED);
-		cluster_run(c, 5 * S);
-		cluster_crash(c, OLD);
-		cluster_wait_status(c, SEED, OLD, KITH_STATUS_FAILED, 30 * S);
-		cluster_start(c, NEW);
-		cluster_join(c, NEW, SEED);
-		cluster_wait_status(c, SEED, NEW, KITH_STATUS_ALIVE, 10 * S);
-		cluster_start(c, OLD);
-		cluster_join(c, OLD, SEED);
-		cluster_run(c, 12 * S); /* the checker knows no ticket limit, and later demands a return */
-		assert_int_equal(cluster_status(c, SEED, OLD), KITH_STATUS_FAILED);
-		cluster_free(&c);
-	}
+/* Gossip brings the record of the short-lived host to the newcomer before the report does. */
+static void a_joining_host_does_not_vouch_for_the_one_that_it_replaces(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1330; seed < 1338; seed++)
+		replace_and_return(seed, 30 * KITH_MS, 50 * KITH_MS);
 }
 
 static bool is_isolated(struct cluster *c, uint32_t i)
@@ -168,6 +181,7 @@ int main(void)
 		cmocka_unit_test(each_may_admit),
 		cmocka_unit_test(each_has_the_ticket),
 		cmocka_unit_test(a_replaced_host_does_not_return_through_its_successor),
+		cmocka_unit_test(a_joining_host_does_not_vouch_for_the_one_that_it_replaces),
 		cmocka_unit_test(a_crashing_container_isolates_nobody_and_hides_no_cut),
 	};
 
