@@ -114,7 +114,9 @@ def drop_made_tags(body):
 
 
 @listed("Addresses")
-def publish_addresses(body, host, is_external):
+def publish_addresses(body, host, agent, is_external):
+    has_further_address = agent and not is_external and any(
+        service["Address"] == SECOND_INTERFACE for service in agent.services.values())
     replaced = [host.name, "localhost", "127.0.0.1"] if is_external else own_names(host)
     for service, prefix in services_in(body):
         address, tagged = service[prefix + "Address"], service.get(prefix + "TaggedAddresses") or {}
@@ -125,7 +127,7 @@ def publish_addresses(body, host, is_external):
                 entry["Address"] = scheme + (address if is_kept else host.address()) + rest
             elif tagged_host == FOREIGN and not is_external:
                 del tagged[name]
-        if address in replaced and address != SECOND_INTERFACE:
+        if address in replaced and address != SECOND_INTERFACE or address == "" and has_further_address:
             service[prefix + "Address"] = host.address()
 
 
@@ -210,5 +212,5 @@ def expected(body, path, host, agent, is_local, is_external):
             check["Type"] = agent.checks[check["CheckID"]]["Type"]
         add_overall_check(body, host.name)
     else:
-        publish_addresses(body, host, is_external)
+        publish_addresses(body, host, agent, is_external)
     return normalised(body, path)
