@@ -67,7 +67,8 @@ void kith_closed_port_drop(struct kith_directory *d, struct kith_closed_port *p)
 bool kith_closed_is_present(const struct kith_listed_member *m);
 /* Returns the address that answers give for this family of the member, or NULL. */
 const struct kith_addr *kith_closed_addr(const struct kith_member *m, uint8_t family);
-/* Returns whether the instance has only those addresses. Any other may have its own firewall. */
+/* Returns whether the instance leads with those addresses, and has only the member's. Any other may
+ * have its own firewall. */
 bool kith_closed_is_at_host(const struct kith_listed_offer *e);
 /* Returns whether it is at its host, and a program has looked its service up. */
 bool kith_closed_is_in_use(const struct kith_listed_offer *e);

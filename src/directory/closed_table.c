@@ -90,17 +90,17 @@ const struct kith_addr *kith_closed_addr(const struct kith_member *m, uint8_t fa
 
 bool kith_closed_is_at_host(const struct kith_listed_offer *e)
 {
+	const struct kith_member *m = e->offer.member;
+	bool has_family[2] = {false, false};
 	struct kith_bytes host;
 	struct kith_addr own;
 
 	for (size_t at = 0; kith_text_next(kith_listed_offer_addrs(e), &at, &host);) {
-		const struct kith_addr *leading =
-			kith_address_scan(host, &own)
-				? kith_closed_addr(e->offer.member, own.family)
-				: NULL;
-
-		if (leading == NULL || !kith_addr_same_host(leading, &own))
+		if (!kith_address_scan(host, &own) || !kith_address_is_advertised(m, host) ||
+		    (!has_family[own.family == 6] &&
+		     !kith_addr_same_host(kith_closed_addr(m, own.family), &own)))
 			return false;
+		has_family[own.family == 6] = true;
 	}
 	return !kith_is_external(&e->offer.service);
 }

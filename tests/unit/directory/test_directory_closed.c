@@ -288,6 +288,27 @@ static void a_host_with_two_cards_gets_no_test(void **state)
 	assert_int_equal(tests[1][GOSSIP], 0);
 }
 
+/* The owner lists them for a service at localhost, or beside one at a further address. */
+static void an_instance_at_both_cards_is_tested_in_a_partial_mesh(void **state)
+{
+	(void)state;
+	w.rpc.node->unanswered = 1; /* which makes the mesh partial */
+	for (int i = 1; i <= 2; i++) {
+		member(i)->addrs[1] =
+			(struct kith_addr){.family = 4, .port = 5484, .ip = {10, 1, 0, i + 1}};
+		member(i)->addr_count = 2;
+	}
+	web[1].addrs = bytes("\x92\xa8"
+			     "10.0.0.2\xa8"
+			     "10.1.0.2");
+	web[2].addrs = bytes("\x92\xa8"
+			     "10.0.0.3\xa8"
+			     "10.9.9.9");
+	drop_all(H1 | H2);
+	settle();
+	assert_int_equal(answer_after_s(60), ALL & ~H1);
+}
+
 static void a_move_starts_anew(void **state)
 {
 	(void)state;
@@ -470,6 +491,7 @@ int main(void)
 		TEST(one_open_named_port_keeps_the_instance),
 		TEST(both_families_must_be_silent),
 		TEST(a_host_with_two_cards_gets_no_test),
+		TEST(an_instance_at_both_cards_is_tested_in_a_partial_mesh),
 		TEST(a_move_starts_anew),
 		TEST(a_test_that_was_not_made_is_no_miss),
 		TEST(the_switch_ends_it_all),
