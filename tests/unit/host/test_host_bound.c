@@ -38,13 +38,26 @@ ssize_t __wrap_send(int fd, const void *bytes, size_t len, int flags)
 	return __real_send(fd, &request, len, flags);
 }
 
+static void need_sock_diag(void)
+{
+	const int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG);
+
+	if (fd < 0) {
+		print_message("# there is no sock_diag here, as under qemu-user\n");
+		skip();
+	}
+	close(fd);
+}
+
 /* Opens a socket on loopback, at a port below those of clients that nothing else has. */
 static int open_server(int type, uint16_t *port)
 {
 	struct kith_addr a = {.family = 4, .ip = {127, 0, 0, 1}};
-	const int fd = socket(AF_INET, type, 0);
 	struct sockaddr_storage s;
+	int fd;
 
+	need_sock_diag();
+	fd = socket(AF_INET, type, 0);
 	for (a.port = 24000; a.port < 25000; a.port++) {
 		const socklen_t len = kith_sockaddr_write(&a, &s);
 
