@@ -11,6 +11,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -38,26 +39,13 @@ ssize_t __wrap_send(int fd, const void *bytes, size_t len, int flags)
 	return __real_send(fd, &request, len, flags);
 }
 
-static void need_sock_diag(void)
-{
-	const int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG);
-
-	if (fd < 0) {
-		print_message("# there is no sock_diag here, as under qemu-user\n");
-		skip();
-	}
-	close(fd);
-}
-
 /* Opens a socket on loopback, at a port below those of clients that nothing else has. */
 static int open_server(int type, uint16_t *port)
 {
 	struct kith_addr a = {.family = 4, .ip = {127, 0, 0, 1}};
+	const int fd = socket(AF_INET, type, 0);
 	struct sockaddr_storage s;
-	int fd;
 
-	need_sock_diag();
-	fd = socket(AF_INET, type, 0);
 	for (a.port = 24000; a.port < 25000; a.port++) {
 		const socklen_t len = kith_sockaddr_write(&a, &s);
 
@@ -152,6 +140,10 @@ int main(void)
 		cmocka_unit_test_teardown(a_refusal_is_no_empty_list, tear_down),
 		cmocka_unit_test_teardown(proc_stands_in_for_udp, tear_down),
 	};
+	const int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG);
 
+	if (fd < 0)
+		return puts("1..0 # SKIP this system has no sock_diag, as under qemu-user") < 0;
+	close(fd);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
