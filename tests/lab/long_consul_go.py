@@ -14,7 +14,7 @@ import re
 import subprocess
 
 from consul_differences import expected, normalised
-from consul_pair import CONSUL_PORT, KITH_PORT, PAGE, ask, start_consul
+from consul_pair import CONSUL_PORT, KITH_CONF, KITH_PORT, PAGE, TOKEN, ask, start_consul
 from lab import BOUND_S, KITH, becomes_true, check, run, say, scene, wait_for
 
 SECOND_NS = 10**9
@@ -30,7 +30,8 @@ class Caller:
     def __init__(self, host, port):
         self.port = port
         self.process = host.spawn(os.environ["CONSUL_CALLER"], f"127.0.0.1:{port}", text=True,
-                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                  env={**os.environ, "CONSUL_HTTP_TOKEN": TOKEN})
 
     def begin(self, method, *args):
         print(json.dumps({"Method": method, "Args": args}), file=self.process.stdin, flush=True)
@@ -260,6 +261,4 @@ def go_package(lab):
             agent.wait()
 
 
-run(scene([go_package], hosts=2, families="4",
-          conf=f"[http]\nlisten = 127.0.0.1:{KITH_PORT}\nlocal-changes = yes\n"
-               "[failover.shop]\ntry = web\n"))
+run(scene([go_package], hosts=2, families="4", conf=KITH_CONF + "[failover.shop]\ntry = web\n"))
