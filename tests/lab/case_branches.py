@@ -113,6 +113,7 @@ def crashed_program(lab):
     lab.boxes[2].start()
     wait_for(lambda: not crashes(), BOUND_S, "a new instance ends a crash, and so does a restart of kithd")
     lab.wait_all(BOUND_S, "all are alive again")
+    assert lab.boxes[2].kith("wait", "ready", "--for", f"{BOUND_S}s")["ok"]
 
 
 def night(lab):
