@@ -9,7 +9,7 @@
 
 build=$top_srcdir/build-check-fuzz
 mkdir -p "$build" && cd "$build" || exit 99
-"$top_srcdir/configure" -q CC=clang --with-fuzzer --with-sanitizer=address,undefined \
+"$top_srcdir/configure" -q CC=clang-22 --with-fuzzer --with-sanitizer=address,undefined \
 	CFLAGS='-O1 -g' || exit 1
 make -j"$jobs" fuzz || exit 1
 make fuzz-run FUZZ_SECONDS="$FUZZ_SECONDS" FUZZ_JOBS="$jobs"

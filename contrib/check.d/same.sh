@@ -33,15 +33,15 @@ hashes() {
 	done
 }
 
-for compiler in gcc clang; do
+for compiler in "$(sh "$top_srcdir/contrib/dist/compiler.sh" gcc gcc-16 || echo gcc-16)" clang-22; do
 	for level in O0 O2; do
 		name=$compiler-$level
-		if ! command -v $compiler >/dev/null; then
+		if ! command -v "$compiler" >/dev/null; then
 			skip "$name" "$compiler is missing"
 			continue
 		fi
-		check "$name is built" build $name $compiler -$level
-		hashes $name >"$tmp/$name" 2>&1 || diag "$(tail -n 3 "$tmp/$name")"
+		check "$name is built" build "$name" "$compiler" -$level
+		hashes "$name" >"$tmp/$name" 2>&1 || diag "$(tail -n 3 "$tmp/$name")"
 		[ -e "$tmp/first" ] || cp "$tmp/$name" "$tmp/first"
 		check "$name runs as the first did" cmp "$tmp/$name" "$tmp/first"
 	done

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: ISC
 // follow.js NAME PORT OTHER: registers the service NAME, and prints the instances of OTHER.
+// It needs Node.js 26.
 const http = require("node:http");
 const { text } = require("node:stream/consumers");
 const { setTimeout: sleep } = require("node:timers/promises");
@@ -30,7 +31,7 @@ async function follow(name) {
       if (batch.snapshot) instances.clear();
       for (const key of batch.removed) instances.delete(key);
       for (const [key, s] of Object.entries(batch.services)) instances.set(key, `${s.addrs[0]}:${s.port}`);
-      if (!batch.more) console.log([...instances.values()].sort().join(" "));
+      if (!batch.more) console.log(instances.values().toArray().sort().join(" "));
     }
   }
 }

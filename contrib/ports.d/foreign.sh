@@ -33,10 +33,12 @@ unpack() { # ARCHITECTURE ROOT
 build() {
 	mkdir -p "$build" && cd "$build" || return
 	libraries=$root/usr/lib/$triplet
+	# Debian's cross gcc is too old for kith, and supplies only the start files and libgcc.
+	runtime=$(dirname "$("$triplet-gcc" -print-libgcc-file-name)")
 	PKG_CONFIG_SYSROOT_DIR=$root PKG_CONFIG_LIBDIR=$libraries/pkgconfig:$root/usr/share/pkgconfig \
 		"$top_srcdir/configure" -q --host="$triplet" --enable-werror --disable-shared \
-		PKG_CONFIG=pkg-config CC="$triplet-gcc --sysroot=$root" CFLAGS=-O1 \
-		LDFLAGS="-Wl,-rpath-link,$libraries:$root/lib/$triplet" && make -k -j"$jobs" >/dev/null
+		PKG_CONFIG=pkg-config CC="clang-22 --target=$triplet --sysroot=$root --gcc-install-dir=$runtime" \
+		CFLAGS=-O1 LDFLAGS="-Wl,-rpath-link,$libraries:$root/lib/$triplet" && make -k -j"$jobs" >/dev/null
 }
 
 # The slow unit tests would take a quarter of an hour each under qemu.
@@ -76,7 +78,7 @@ for arch; do
 	triplet=$(dpkg-architecture -a"$arch" -qDEB_HOST_GNU_TYPE 2>/dev/null)
 	root=$cache/$arch.root build=$cache/$arch
 	qemu="qemu-${triplet%%-*} -L $root"
-	has_tools "$arch" "$triplet-gcc" "${qemu%% *}" || continue
+	has_tools "$arch" clang-22 "$triplet-gcc" "${qemu%% *}" || continue
 	[ -d "$root" ] || check "$arch: the libraries unpack" unpack "$arch" "$root"
 	check "$arch: kith builds without a warning" build
 	check "$arch: the unit tests and vectors pass" unit_tests

@@ -14,7 +14,7 @@ need "make dist" env XZ_OPT=-0 make -s -C "$top_builddir" dist
 check "the tarball has no object of that build" \
 	test -z "$(tar tf "$top_builddir"/kith-*.tar.xz | grep -E '[.](o|Po|dirstamp)$')"
 cp "$top_builddir"/kith-*.tar.xz "$work/a/srv/kith.tar.xz"
-cp "$top_srcdir/contrib/dist/packages.sh" "$work/a/srv"
+cp "$top_srcdir/contrib/dist/packages.sh" "$top_srcdir/contrib/dist/compiler.sh" "$work/a/srv"
 need "the libraries install" prepare a 'sh /srv/packages.sh build
 	apt-get install -y --no-install-recommends libcmocka-dev python3 xz-utils; useradd -m user
 	rm -f /usr/bin/dpkg* /usr/bin/apt* /usr/bin/openssl'

@@ -12,7 +12,7 @@ import sys
 import time
 
 import http_lib
-from harness import Skip
+from harness import NO_NODE, Skip, has_node
 from http_watch import Daemon
 from interop import PATIENCE_S, until
 
@@ -73,7 +73,8 @@ def python(d):
 
 
 def node(d):
-    skip_without((16, 7), "node", "--version")
+    if not has_node():
+        raise Skip(NO_NODE)
     run(d, "node", EXAMPLES / "follow.js")
 
 

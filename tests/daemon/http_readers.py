@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 import http_lib
-from harness import Skip, skip_all
+from harness import NO_NODE, Skip, has_node, skip_all
 from interop import BUILD, until
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -150,8 +150,10 @@ def event_source_waits_for_a_kithd_that_is_down_or_not_ready(d):
     assert late.connections == 1
 
 
-if not works(*EVENT_SOURCE, "-e", "EventSource") or not works("nginx", "-v"):
-    skip_all("it needs Node.js 20.18 and nginx")
+if not has_node():
+    skip_all(NO_NODE)
+elif not works("nginx", "-v"):
+    skip_all("nginx is missing")
 else:
     http_lib.main(Daemon, [four_clients_follow_2000_instances,
                            event_source_waits_for_a_kithd_that_is_down_or_not_ready])

@@ -54,7 +54,7 @@ check "the ticket's host gains nothing by that" ignores namesake shutdown
 enter successor
 check "a successor from the same authority triggers them" accepts successor successor
 
-if [ "${CC-}" = musl-gcc ]; then
+if echo "${CC-}" | grep -q musl; then
 	skip "a renewed host keeps its issuer" "by design: libfaketime needs a build for glibc"
 elif has_tools "a renewed host keeps its issuer" faketime; then
 	faketime -f -300d "$kith" -q admit cd --days 400 -a "$authority" |

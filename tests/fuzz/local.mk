@@ -202,7 +202,7 @@ else
 fuzz fuzz-run:
 	$(MKDIR_P) fuzz-build
 	test -f fuzz-build/Makefile || { cd fuzz-build && \
-		$(abs_top_srcdir)/configure -q CC=clang CFLAGS='-O1 -g' \
+		$(abs_top_srcdir)/configure -q CC=clang-22 CFLAGS='-O1 -g' \
 			--with-fuzzer --with-sanitizer=address,undefined; }
 	cd fuzz-build && $(MAKE) $(AM_MAKEFLAGS) FUZZ_SECONDS='$(FUZZ_SECONDS)' \
 		FUZZ_JOBS='$(FUZZ_JOBS)' $@

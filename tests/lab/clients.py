@@ -15,6 +15,7 @@ import shutil
 import socket
 import subprocess
 
+from harness import NO_NODE, has_node
 from lab import BOUND_S, BUILD, Unavailable
 
 SOURCE = os.environ.get("top_srcdir", "..")
@@ -256,6 +257,8 @@ process.on('SIGTERM', async () => {
 """
 
     def start(self):
+        if not has_node():
+            raise Unavailable(NO_NODE)
         # Not on the host, which has no way out of the lab.
         try:
             subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts",

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 
 from agents import Cluster, Kith, Serf
+from harness import NO_NODE, has_node
 from lab import BOUND_S, check, finish, skip, until
 
 CLIENT = """
@@ -85,9 +86,9 @@ def overrun():
         check("the rest is a gap", "missed 52 events from a" in b.read("handle.log"), b.read("handle.log"))
 
 
-if shutil.which("serf") and shutil.which("npm"):
+if shutil.which("serf") and has_node():
     compare()
 else:
-    skip("the same as under Serf", "serf or npm is missing (Debian: serf, npm)")
+    skip("the same as under Serf", "serf is missing" if has_node() else NO_NODE)
 overrun()
 finish()

@@ -34,6 +34,19 @@ advice() { sh "$top_srcdir/contrib/dist/packages.sh" advise "$@"; }
 check "configure refuses another system" stops --host=aarch64-apple-darwin
 check "and names the cure" says "kith needs Linux; use a virtual machine or a container."
 
+# A compiler that claims to be of an earlier release.
+printf '#!/bin/sh\nexec %s -w -U__GNUC__ -D__GNUC__=15 -U__clang_major__ -D__clang_major__=21 "$@"\n' \
+	"$(sh "$top_srcdir/contrib/dist/compiler.sh")" >gcc
+chmod +x gcc
+check "configure refuses an old compiler" stops CC="$tmp/gcc"
+check "and names the cure" says \
+	"'$tmp/gcc' is too old: kith needs GCC 16 or Clang 22. Install one ($(advice clang-22))"
+mkdir bin && ln -s ../gcc bin/gcc && ln -s ../gcc bin/cc
+sed 's/ -w .* "/ "/' gcc | sed "s|^exec|PATH='$PATH' exec|" >bin/gcc-16 && chmod +x bin/gcc-16
+sed -i "s|^exec|PATH='$PATH' exec|" gcc
+(unset CC && PATH=$tmp/bin:$PATH stops PKG_CONFIG="$tmp/old")
+check "it passes over an old default compiler" grep -x "CC='gcc-16'" config.log
+
 check "configure stops" stops PKG_CONFIG="$tmp/old" ac_cv_header_ev_h=no ac_cv_header_uthash_h=no
 for package in libsodium-dev libmsgpack-dev libev-dev uthash-dev; do
 	check "it names $package" says "was not found; install it ($(advice $package))."
@@ -47,7 +60,8 @@ check "it names the version that it found" says \
 
 # on MANAGER ARGUMENT...: packages.sh on a system with this package manager and no build tool.
 on() {
-	mkdir -p "$1" && ln -sf "$(command -v awk)" "$1" && ln -sf "$(command -v sh)" "$1/$1" || return
+	mkdir -p "$1" && ln -sf "$(command -v sh)" "$1/$1" || return
+	for tool in awk dirname sh; do ln -sf "$(command -v $tool)" "$1"; done
 	path=$tmp/$1
 	shift
 	PATH=$path /bin/sh "$top_srcdir/contrib/dist/packages.sh" "$@" >out 2>&1
@@ -59,11 +73,15 @@ check "or for apk" says "apk add msgpack-c-dev"
 on other advise libldns-dev
 check "or else for all" says \
 	"apt-get install libldns-dev, or dnf install ldns-devel, or apk add ldns-dev, or pacman -S ldns"
+unset CC
 on pacman build
 check "without apt, missing build tools stop the build" test $? -eq 1
-check "and are named" says "pacman -S autoconf automake libtool make gcc pkgconf"
-for tool in autoreconf automake libtoolize make cc pkg-config; do ln -s pacman "pacman/$tool"; done
-unset CC
+check "and are named" says "pacman -S autoconf automake libtool make pkgconf clang"
+for tool in autoreconf automake libtoolize make pkg-config; do ln -s pacman "pacman/$tool"; done
+ln -s ../gcc pacman/gcc
+on pacman build
+check "so is the lack of a new compiler" says "among them GCC 16 or Clang 22; run: pacman -S clang"
+ln -s ../bin/gcc-16 pacman/gcc-16
 check "with the tools, configure is left to decide" on pacman check
 
 done_testing

@@ -15,6 +15,7 @@ import atexit
 import contextlib
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -26,6 +27,8 @@ from pathlib import Path
 
 PATIENCE_S = 20  # a bound for slow machines, not a claim
 EXIT_PATIENCE_S = 60
+NODE_RELEASE = 26
+NO_NODE = f"Node.js {NODE_RELEASE} is missing"
 CRASHES = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV}
 
 # The sanitizers and forked workers report faults in files, whose names are this prefix and a pid.
@@ -74,6 +77,12 @@ def skip_all(reason):
     """Skips the whole test and exits."""
     print(f"1..0 # SKIP {reason}")
     sys.exit(0)
+
+
+def has_node():
+    """Returns whether the PATH has the Node.js that the tests require. Debian has only older ones."""
+    return bool(shutil.which("node")) and \
+        int(subprocess.check_output(["node", "--version"], text=True)[1:].split(".")[0]) >= NODE_RELEASE
 
 
 @contextlib.contextmanager
