@@ -16,7 +16,7 @@
 
 static volatile struct turns {
 	double longest_ms, total_ms, dns_wait_ms;
-} * turns;
+} *turns;
 static double began_ms, dns_read_ms;
 static int loop_fd, dns_fd = -1;
 

@@ -172,7 +172,7 @@ static inline void play(void **state)
 
 #define SCENE_IN(f, count)                                                                         \
 	{                                                                                          \
-#f, play, NULL, NULL, &(struct scene)                                              \
+		#f, play, NULL, NULL, &(struct scene)                                              \
 		{                                                                                  \
 			f, count                                                                   \
 		}                                                                                  \

@@ -12,14 +12,8 @@
 enum { PER_MEMBER = 10, FEW = 10, TEXT_BYTES = 256 };
 static const kith_us gap_us = 60 * KITH_MS; /* 1 % of 100,000 instances in a minute */
 
-#define FIXED(target)                                                                              \
-	{                                                                                          \
-		target, NULL, NULL                                                                 \
-	}
-#define REPORT(fields)                                                                             \
-	{                                                                                          \
-		"/kith/v1/report/big", "{\"outcome\":\"ok\"," fields "}", NULL                     \
-	}
+#define FIXED(target) {target, NULL, NULL}
+#define REPORT(fields) {"/kith/v1/report/big", "{\"outcome\":\"ok\"," fields "}", NULL}
 
 const struct churn_route churn_routes[] = {
 	FIXED("/v1/catalog/services"),

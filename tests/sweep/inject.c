@@ -36,7 +36,7 @@ static struct plan {
 	atomic_int fault;
 	atomic_int countdown; /* the call that takes this to 0 gets the fault */
 	char call[NAME_BYTES];
-} * plan;
+} *plan;
 
 static const char *root, *actor;
 static _Thread_local char random_part[RANDOM_BYTES + 1]; /* of the last temporary name */

@@ -232,7 +232,7 @@ static void large_join(struct life *l)
 void swarm_life_run(const struct swarm_plan *plan, bool tells, const struct look *look,
 		    const char *replay, struct swarm_result *result)
 {
-	static void (*const episodes[])(struct life * l) = {outage, clock_step, expiry};
+	static void (*const episodes[])(struct life *l) = {outage, clock_step, expiry};
 	const uint64_t seed = plan->seed;
 	struct life *l = calloc(1, sizeof(*l));
 	struct cluster_opts o;

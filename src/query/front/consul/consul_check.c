@@ -213,7 +213,7 @@ static void write_notes(struct reading *g, struct kith_value check)
 	uint32_t character;
 
 	(void)kith_value_text(kith_consul_get(check, "Notes"), &text);
-	for (size_t at = 0, n; at<text.len; at += n> 0 ? n : 1) {
+	for (size_t at = 0, n; at < text.len; at += n > 0 ? n : 1) {
 		n = kith_text_character(text.p + at, text.len - at, &character);
 		if (len == sizeof(notes) || n > sizeof(notes) - len)
 			break;

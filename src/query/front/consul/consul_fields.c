@@ -23,10 +23,7 @@ struct field {
 	const char *arg;    /* its argument of kith.register, if that has another name */
 };
 
-#define FIELD(name_, support_, ...)                                                                \
-	{                                                                                          \
-		.name = name_, .support = support_, .type = __VA_ARGS__                            \
-	}
+#define FIELD(name_, support_, ...) {.name = name_, .support = support_, .type = __VA_ARGS__}
 
 static const struct field service_fields[] = {
 	FIELD("ID", HONOURED, TEXT),

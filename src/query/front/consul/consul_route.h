@@ -17,12 +17,13 @@
 
 /* The last arguments are the line of help, and any further fields. */
 #define KITH_CONSUL_ROUTE(method_, path_, run_, parameters_, ...)                                  \
-	{                                                                                          \
-		.method = KITH_HTTP_##method_, .path = (path_),                                    \
-		.is_change = KITH_HTTP_##method_ != KITH_HTTP_GET, .run = (run_),                  \
-		.parameters = KITH_CONSUL_COMMON parameters_, .serve = kith_consul_serve,          \
-		.help = __VA_ARGS__                                                                \
-	}
+	{.method = KITH_HTTP_##method_,                                                            \
+	 .path = (path_),                                                                          \
+	 .is_change = KITH_HTTP_##method_ != KITH_HTTP_GET,                                        \
+	 .run = (run_),                                                                            \
+	 .parameters = KITH_CONSUL_COMMON parameters_,                                             \
+	 .serve = kith_consul_serve,                                                               \
+	 .help = __VA_ARGS__}
 
 /* Checks the parameters, the headers and the scope of the body, and then runs the handler. */
 void kith_consul_serve(struct kith_http_call *c);

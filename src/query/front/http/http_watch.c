@@ -212,11 +212,12 @@ static void begin_members(struct kith_request *r)
 
 #define MAY(n, t) KITH_ARG(n, t, .is_required = false)
 #define CALL(what, ...)                                                                            \
-	{                                                                                          \
-		.name = "kith.watch_" #what, .kind = KITH_CALL_NATIVE, .right = KITH_CALL_LOOK,    \
-		.access = KITH_ACCESS_READ, .run = begin_##what,                                   \
-		.args = KITH_ARGS(__VA_ARGS__, MAY("filter", TEXTS), MAY("heartbeat_ms", UINT))    \
-	}
+	{.name = "kith.watch_" #what,                                                              \
+	 .kind = KITH_CALL_NATIVE,                                                                 \
+	 .right = KITH_CALL_LOOK,                                                                  \
+	 .access = KITH_ACCESS_READ,                                                               \
+	 .run = begin_##what,                                                                      \
+	 .args = KITH_ARGS(__VA_ARGS__, MAY("filter", TEXTS), MAY("heartbeat_ms", UINT))}
 
 static const struct kith_call services = CALL(services, MAY("name", TEXT), MAY("all", BOOL));
 static const struct kith_call members = CALL(members, MAY("all", BOOL));

@@ -78,9 +78,7 @@ static void respond(struct kith_request *r)
 #define SHOWN(n, t) KITH_ARG(n, t, .is_public = true)
 #define BODY(...) .has_body = true, .args = KITH_ARGS(__VA_ARGS__)
 #define ROW(n, r, s, ...)                                                                          \
-	{                                                                                          \
-		.name = n, .right = KITH_CALL_##r, .shape = KITH_REPLY_##s, .run = __VA_ARGS__     \
-	}
+	{.name = n, .right = KITH_CALL_##r, .shape = KITH_REPLY_##s, .run = __VA_ARGS__}
 
 const struct kith_call kith_serf_calls[] = {
 	ROW("members", LOOK, MEMBERS, kith_serf_members),
