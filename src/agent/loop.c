@@ -41,47 +41,41 @@ static void start_lookup(void *ctx, const char *host, uint16_t port, uint64_t ti
 		end_lookup(a, ticket, NULL, 0, strerror(error));
 }
 
-static void on_lookup(struct kith_poll_source *source, uint32_t events)
+static void on_lookup(struct kith_poll_source *source, uint32_t)
 {
 	struct kith_lookup_answer answer;
 
-	(void)events;
 	if (recv(source->fd, &answer, sizeof answer, MSG_DONTWAIT) == (ssize_t)sizeof answer)
 		end_lookup(source->ctx, answer.ticket, answer.addrs, answer.count, answer.why);
 }
 
-static void on_netlink(struct kith_poll_source *source, uint32_t events)
+static void on_netlink(struct kith_poll_source *source, uint32_t)
 {
 	struct kith_agent *a = source->ctx;
 
-	(void)events;
 	kith_netwatch_read(a->netwatch);
 }
 
-static void on_saver_done(struct kith_poll_source *source, uint32_t events)
+static void on_saver_done(struct kith_poll_source *source, uint32_t)
 {
 	struct kith_agent *a = source->ctx;
 
-	(void)events;
 	kith_saver_collect(a->runtime.saver);
 }
 
-static void on_clock_set(struct kith_poll_source *source, uint32_t events)
+static void on_clock_set(struct kith_poll_source *source, uint32_t)
 {
 	struct kith_agent *a = source->ctx;
 
-	(void)events;
 	kith_runtime_clock_set(&a->runtime);
 }
 
 /* --- the hooks of the runtime ---------------------------------------------------------------- */
 
-static void on_saved(void *agent, enum kith_save what, uint64_t token, const char *why)
+static void on_saved(void *agent, enum kith_save, uint64_t, const char *why)
 {
 	struct kith_agent *a = agent;
 
-	(void)what;
-	(void)token;
 	if (why != NULL)
 		kith_agent_warn(&a->events, "%s", why);
 }

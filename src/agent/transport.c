@@ -5,11 +5,10 @@
 #include "base/time.h"
 #include <errno.h>
 
-static void on_datagrams(struct kith_poll_source *source, uint32_t events)
+static void on_datagrams(struct kith_poll_source *source, uint32_t)
 {
 	struct kith_agent *a = source->ctx;
 
-	(void)events;
 	kith_udp_read(a->udp, source->fd, &a->poller.turn);
 }
 
@@ -57,12 +56,11 @@ static bool watch_stream(void *ctx, void *watcher, int fd, unsigned events)
 	return kith_poller_watch(&a->poller, source, wanted);
 }
 
-static void on_connection(struct kith_poll_source *listener, uint32_t events)
+static void on_connection(struct kith_poll_source *listener, uint32_t)
 {
 	struct kith_agent *a = listener->ctx;
 	int fd;
 
-	(void)events;
 	if (!kith_tcp_may_accept(a->tcp))
 		return;
 	fd = kith_tcp_accept(listener->fd, false);

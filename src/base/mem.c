@@ -6,15 +6,13 @@
 
 enum { GROW_FIRST = 4 };
 
-static void *libc_realloc(void *ctx, void *p, size_t size)
+static void *libc_realloc(void *, void *p, size_t size)
 {
-	(void)ctx;
 	return realloc(p, size);
 }
 
-static void libc_free(void *ctx, void *p)
+static void libc_free(void *, void *p)
 {
-	(void)ctx;
 	free(p);
 }
 

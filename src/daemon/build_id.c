@@ -10,9 +10,8 @@ static size_t padded(size_t len)
 	return (len + 3) / 4 * 4;
 }
 
-static int read_notes(struct dl_phdr_info *program, size_t size, void *out)
+static int read_notes(struct dl_phdr_info *program, size_t, void *out)
 {
-	(void)size;
 	for (int i = 0; i < program->dlpi_phnum; i++) {
 		const ElfW(Phdr) *segment = &program->dlpi_phdr[i];
 		const uint8_t *notes = (const uint8_t *)(program->dlpi_addr + segment->p_vaddr);

@@ -201,12 +201,11 @@ static void greet(const struct kith_dev *v, const struct kith_daemon *d, FILE *o
 	fflush(out);
 }
 
-static void on_turn(struct ev_loop *loop, ev_prepare *turn, int events)
+static void on_turn(struct ev_loop *loop, ev_prepare *turn, int)
 {
 	const struct kith_dev *v = turn->data;
 	struct kith_view view;
 
-	(void)events;
 	kith_node_view(v->daemon->host.node, &view);
 	if (!view.started)
 		return;

@@ -30,10 +30,8 @@ void kith_drill_end(struct kith_daemon *d, const char *why)
 	kith_journal_note(d, "chaos_ended", why);
 }
 
-static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_end(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	kith_drill_end(timer->data, "its time is over");
 }
 

@@ -100,12 +100,10 @@ static void on_forgetting(void *daemon, const struct kith_broadcast *e, const st
 
 /* --- life ------------------------------------------------------------------------------------ */
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_daemon *d = io->data;
 
-	(void)loop;
-	(void)events;
 	if (io == &d->saver_done)
 		kith_saver_collect(d->runtime.saver);
 	else

@@ -180,10 +180,8 @@ void kith_offering_saved(struct kith_daemon *d, uint64_t ticket, bool is_on_disk
 	kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_SERVICES, ticket, is_on_disk);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	(void)kith_offering_keep(timer->data);
 }
 

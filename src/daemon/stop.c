@@ -63,12 +63,10 @@ static void announce_once_checked(struct kith_daemon *d)
 		announce(d);
 }
 
-static void on_patience_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_patience_over(struct ev_loop *, ev_timer *timer, int)
 {
 	struct kith_daemon *d = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (d->stage == KITH_STAGE_CHECKING)
 		announce_once_checked(d);
 	else if (d->stage == KITH_STAGE_LEAVING)
@@ -130,13 +128,11 @@ void kith_stop_look(struct kith_daemon *d)
 
 /* --- signals --------------------------------------------------------------------------------- */
 
-static void on_end_signal(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_end_signal(struct ev_loop *, ev_signal *signal, int)
 {
 	struct kith_daemon *d = signal->data;
 	const kith_us grace = kith_conf_number(d->conf, KITH_OPTION_TIMING_RESTART_GRACE);
 
-	(void)loop;
-	(void)events;
 	if (d->stage == KITH_STAGE_CHECKING) { /* the second one: announce, and wait for nobody */
 		announce(d);
 		drain(d);
@@ -163,44 +159,35 @@ static void on_shutdown(struct ev_loop *loop, ev_signal *signal, int events)
 		on_end_signal(loop, signal, events);
 }
 
-static void on_quit(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_quit(struct ev_loop *, ev_signal *signal, int)
 {
-	(void)loop;
-	(void)events;
 	kith_stop_now(signal->data, "SIGQUIT");
 }
 
-static void on_reload(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_reload(struct ev_loop *, ev_signal *signal, int)
 {
 	char said[512];
 
-	(void)loop;
-	(void)events;
 	if (kith_reload(signal->data, said, sizeof said) == 0)
 		kith_journal_note(signal->data, "reloaded", "SIGHUP");
 }
 
-static void on_state(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_state(struct ev_loop *, ev_signal *signal, int)
 {
-	(void)loop;
-	(void)events;
 	kith_state_log(signal->data);
 }
 
-static void on_quiet_again(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_quiet_again(struct ev_loop *, ev_timer *timer, int)
 {
 	struct kith_daemon *d = timer->data;
 
-	(void)loop;
-	(void)events;
 	kith_log_verbose(d->host.log, false);
 }
 
-static void on_verbose(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_verbose(struct ev_loop *loop, ev_signal *signal, int)
 {
 	struct kith_daemon *d = signal->data;
 
-	(void)events;
 	kith_log_verbose(d->host.log, true);
 	ev_timer_stop(loop, &d->quiet_again);
 	ev_timer_set(&d->quiet_again, verbose_s, 0.);

@@ -35,12 +35,10 @@ static void write_file(void *file)
 	kith_report_clear(&r);
 }
 
-static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_retry(struct ev_loop *, ev_timer *timer, int)
 {
 	struct kith_stored *f = timer->data;
 
-	(void)loop;
-	(void)events;
 	kith_stored_save(f->daemon, f, f->kind);
 }
 

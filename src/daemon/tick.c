@@ -58,12 +58,10 @@ void kith_tick_on_clock(void *daemon)
 		kith_log(d->host.log, CLOCK_TRUSTED, kith_f_number("unix_ms", kith_clock_unix_ms()));
 }
 
-static void on_watchdog(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_watchdog(struct ev_loop *, ev_timer *timer, int)
 {
 	struct kith_daemon *d = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (d->owes_ready && d->stage == KITH_STAGE_RUNNING)
 		d->owes_ready = !kith_notify_try("READY=1");
 	(void)kith_notify_try("WATCHDOG=1");

@@ -32,12 +32,11 @@ static inline bool kith_curl_allow_only_http(CURL *easy)
 
 /* When a request times out during a lookup, libcurl blocks until the lookup ends. Older versions
  * cannot turn that off, so kith_transfer_watch() takes over just before the timeout. */
-static inline bool kith_curl_never_await_lookup(CURL *easy)
+static inline bool kith_curl_never_await_lookup([[maybe_unused]] CURL *easy)
 {
 #if CURL_AT_LEAST_VERSION(7, 87, 0)
 	return curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK;
 #else
-	(void)easy;
 	return true;
 #endif
 }

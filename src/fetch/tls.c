@@ -137,12 +137,11 @@ const char *kith_tls_refresh_trust(int64_t now_ms)
 	return bundle_path() != NULL ? bundle_path() : directory_path();
 }
 
-static CURLcode on_context(CURL *easy, void *context, void *ctx)
+static CURLcode on_context(CURL *, void *context, void *ctx)
 {
 	static const unsigned char h2[] = {2, 'h', '2'};
 	const struct kith_fetch_request *request = ctx;
 
-	(void)easy;
 	/* gRPC exists only over HTTP/2, but libcurl before 8.10 also offers HTTP/1.1. */
 	if (request->kind == KITH_FETCH_GRPC &&
 	    SSL_CTX_set_alpn_protos(context, h2, sizeof(h2)) != 0)

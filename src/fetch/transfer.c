@@ -149,12 +149,11 @@ static bool conclude_failure(struct kith_transfer *t, CURLcode code, const char 
 
 /* --- requests -------------------------------------------------------------------------------- */
 
-static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *to)
+static curl_socket_t open_socket(void *ctx, curlsocktype, struct curl_sockaddr *to)
 {
 	struct kith_transfer *t = ctx;
 	int fd;
 
-	(void)purpose;
 	if (t->is_abandoned)
 		return CURL_SOCKET_BAD;
 	t->is_resolved = true;

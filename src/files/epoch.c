@@ -24,32 +24,29 @@ static uint32_t crc_of(const struct copy *c)
 	return kith_crc32(bytes, sizeof bytes);
 }
 
-static const char *take_mid(void *place, const char *value, bool continued)
+static const char *take_mid(void *place, const char *value, bool)
 {
 	struct kith_mid *mid = place;
 
-	(void)continued;
 	return kith_hex_read(value, mid->b, sizeof mid->b) == 0 ? NULL : "not 32 hex digits";
 }
 
-static const char *take_epoch(void *place, const char *value, bool continued)
+static const char *take_epoch(void *place, const char *value, bool)
 {
 	uint32_t *epoch = place;
 	uint64_t v;
 
-	(void)continued;
 	if (strlen(value) > 10 || !kith_decimal_parse(kith_bytes_of(value), UINT32_MAX, &v))
 		return "not a number below 2^32";
 	*epoch = (uint32_t)v;
 	return NULL;
 }
 
-static const char *take_crc(void *place, const char *value, bool continued)
+static const char *take_crc(void *place, const char *value, bool)
 {
 	uint32_t *crc = place;
 	uint8_t bytes[4];
 
-	(void)continued;
 	if (kith_hex_read(value, bytes, sizeof bytes) != 0)
 		return "not 8 hex digits";
 	*crc = kith_get_u32(bytes);

@@ -133,18 +133,16 @@ enum kith_file_result kith_fields_parse(const char *file, const char *text, size
 	return r->count == before ? KITH_FILE_OK : KITH_FILE_BAD;
 }
 
-const char *kith_field_key(void *place, const char *value, bool continued)
+const char *kith_field_key(void *place, const char *value, bool)
 {
-	(void)continued;
 	return kith_key_read(value, place) == 0
 		       ? NULL
 		       : "not a key of 48 characters with a valid checksum; check for typing errors";
 }
 
-const char *kith_field_name(void *place, const char *value, bool continued)
+const char *kith_field_name(void *place, const char *value, bool)
 {
 	_Static_assert(KITH_CLUSTER_NAME_MAX == KITH_NAME_MAX, "one taker for both");
-	(void)continued;
 	if (!kith_name_is_valid(value, KITH_NAME_MAX))
 		return "invalid name: use 1 to 63 of a-z, 0-9, '.' and '-', starting with a letter or "
 		       "digit";
@@ -152,11 +150,10 @@ const char *kith_field_name(void *place, const char *value, bool continued)
 	return NULL;
 }
 
-const char *kith_field_seed(void *place, const char *value, bool continued)
+const char *kith_field_seed(void *place, const char *value, bool)
 {
 	struct kith_seed_text scanned;
 
-	(void)continued;
 	if (strlen(value) > KITH_SEED_TEXT_MAX || kith_seed_scan(value, &scanned) != 0)
 		return "invalid seed: use a reachable address or host name, with :port if it is not 5484";
 	memcpy(place, value, strlen(value) + 1);

@@ -5,12 +5,11 @@
 
 enum { LINE_BYTES = 48 }; /* 64 characters, so that each line is base64 by itself */
 
-const char *kith_vouching_take(void *place, const char *value, bool continued)
+const char *kith_vouching_take(void *place, const char *value, bool)
 {
 	struct kith_vouching_line *line = place;
 	size_t len = sizeof line->bytes - line->len;
 
-	(void)continued; /* the first line finds it empty */
 	if (kith_base64_read(value, line->bytes + line->len, &len) != 0)
 		return "not base64, or too long; copy the file again";
 	line->len += len;

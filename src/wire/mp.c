@@ -32,15 +32,13 @@ struct parse {
 
 /* ---- callbacks of the parser: 0 goes on, negative refuses */
 
-static struct value on_root(struct parse *parse)
+static struct value on_root(struct parse *)
 {
-	(void)parse;
 	return (struct value){.kind = NONE};
 }
 
-static int on_uint64(struct parse *parse, uint64_t v, struct value *out)
+static int on_uint64(struct parse *, uint64_t v, struct value *out)
 {
-	(void)parse;
 	*out = (struct value){.kind = v <= UINT32_MAX ? UINT : INTEGER, .number = (uint32_t)v,
 			      .whole = v <= INT32_MAX ? (int32_t)v : INT32_MAX};
 	return 0;
@@ -84,9 +82,8 @@ static int on_int8(struct parse *parse, int8_t v, struct value *out)
 	return on_int64(parse, v, out);
 }
 
-static int on_nil(struct parse *parse, struct value *out)
+static int on_nil(struct parse *, struct value *out)
 {
-	(void)parse;
 	*out = (struct value){.kind = NIL};
 	return 0;
 }
@@ -97,29 +94,23 @@ static int on_other(struct value *out)
 	return 0;
 }
 
-static int on_true(struct parse *parse, struct value *out)
+static int on_true(struct parse *, struct value *out)
 {
-	(void)parse;
 	return on_other(out);
 }
 
-static int on_false(struct parse *parse, struct value *out)
+static int on_false(struct parse *, struct value *out)
 {
-	(void)parse;
 	return on_other(out);
 }
 
-static int on_float(struct parse *parse, float v, struct value *out)
+static int on_float(struct parse *, float, struct value *out)
 {
-	(void)parse;
-	(void)v;
 	return on_other(out);
 }
 
-static int on_double(struct parse *parse, double v, struct value *out)
+static int on_double(struct parse *, double, struct value *out)
 {
-	(void)parse;
-	(void)v;
 	return on_other(out);
 }
 
@@ -131,28 +122,21 @@ static int on_bytes(enum kind kind, const char *base, const char *p, unsigned le
 	return 0;
 }
 
-static int on_str(struct parse *parse, const char *base, const char *p, unsigned len,
+static int on_str(struct parse *, const char *base, const char *p, unsigned len,
 		  struct value *out)
 {
-	(void)parse;
 	return on_bytes(TEXT, base, p, len, out);
 }
 
-static int on_bin(struct parse *parse, const char *base, const char *p, unsigned len,
+static int on_bin(struct parse *, const char *base, const char *p, unsigned len,
 		  struct value *out)
 {
-	(void)parse;
 	return on_bytes(BINARY, base, p, len, out);
 }
 
-static int on_ext(struct parse *parse, const char *base, const char *p, unsigned len,
-		  struct value *out)
+static int on_ext(struct parse *, const char *, const char *, unsigned,
+		  struct value *)
 {
-	(void)parse;
-	(void)base;
-	(void)p;
-	(void)len;
-	(void)out;
 	return MSGPACK_UNPACK_PARSE_ERROR;
 }
 
@@ -185,12 +169,8 @@ static int on_array_item(struct parse *parse, struct value *array, struct value 
 	return 0;
 }
 
-static int on_map_item(struct parse *parse, struct value *map, struct value key, struct value item)
+static int on_map_item(struct parse *, struct value *, struct value, struct value)
 {
-	(void)parse;
-	(void)map;
-	(void)key;
-	(void)item;
 	return 0;
 }
 

@@ -9,9 +9,8 @@ enum { KILL_AFTER_MS = 10000 };
 
 /* Ctrl-C must not stop kithd before the program, and only the program reports to systemd. An
  * announced restart would end as a failure, because this member may never return. */
-static bool prepare(const void *ctx)
+static bool prepare(const void *)
 {
-	(void)ctx;
 	return setsid() >= 0 && unsetenv("NOTIFY_SOCKET") == 0 &&
 	       setenv("KITHD_TIMING_RESTART_GRACE", "0s", 0) == 0;
 }

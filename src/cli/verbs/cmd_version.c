@@ -6,11 +6,10 @@
 
 #include <config.h>
 
-static enum kith_exit kith_cmd_version(struct kith_cli *c, const struct kith_args *a)
+static enum kith_exit kith_cmd_version(struct kith_cli *c, const struct kith_args *)
 {
 	struct kith_answer an;
 
-	(void)a;
 	if (!c->json) {
 		fprintf(c->out, "kith %s\n", PACKAGE_VERSION);
 		return KITH_EXIT_YES;

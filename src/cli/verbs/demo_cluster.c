@@ -258,9 +258,8 @@ void kith_demo_end(struct kith_demo_cluster *d)
 	}
 }
 
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-	(void)st, (void)type, (void)at;
 	return remove(path);
 }
 

@@ -4,15 +4,13 @@
 
 #include <string.h>
 
-enum kith_via kith_via_ignored(const struct kith_args *a)
+enum kith_via kith_via_ignored(const struct kith_args *)
 {
-	(void)a;
 	return KITH_VIA_IGNORED;
 }
 
-enum kith_via kith_via_refused(const struct kith_args *a)
+enum kith_via kith_via_refused(const struct kith_args *)
 {
-	(void)a;
 	return KITH_VIA_REFUSED;
 }
 

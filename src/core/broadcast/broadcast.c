@@ -61,9 +61,8 @@ void kith_broadcast_on_sweep(struct kith_node *n, void *owner)
 	kith_timer_set(n, &b->sweep, n->now + KITH_SWEEP);
 }
 
-void kith_broadcast_on_ask(struct kith_node *n, void *owner)
+void kith_broadcast_on_ask(struct kith_node *n, void *)
 {
-	(void)owner;
 	kith_outbox_send(n, kith_inbox_query_in);
 }
 

@@ -235,7 +235,7 @@ void kith_repair_heads_in(struct kith_node *n, struct kith_peer *from, const str
 	}
 }
 
-void kith_repair_sender_in(struct kith_node *n, struct kith_peer *from, const struct kith_msg *m)
+void kith_repair_sender_in(struct kith_node *n, struct kith_peer *, const struct kith_msg *m)
 {
 	struct kith_broadcasts *b = n->broadcasts;
 	const struct kith_cert_fact *known;
@@ -243,7 +243,6 @@ void kith_repair_sender_in(struct kith_node *n, struct kith_peer *from, const st
 	struct kith_certificate c;
 	struct kith_mid mid;
 
-	(void)from;
 	if (kith_cert_read(m->blob.p, m->blob.len, &c) != 0) {
 		KITH_DROP(n, record_malformed);
 		return;

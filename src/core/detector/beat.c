@@ -67,12 +67,11 @@ void kith_beat_add(struct kith_node *n, struct kith_packet *pk)
 	(void)add_beat(pk, full_digest(n));
 }
 
-void kith_beat_on_timer(struct kith_node *n, void *owner)
+void kith_beat_on_timer(struct kith_node *n, void *)
 {
 	bool is_ping = false;
 	struct kith_peer *hub = kith_mesh_take_beat(n, &is_ping);
 
-	(void)owner;
 	if (hub == NULL)
 		return;
 	kith_timer_set(n, &n->period->beat, n->now + kith_mesh_beat_gap_us(n));

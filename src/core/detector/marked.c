@@ -61,12 +61,11 @@ void kith_marked_on_answer(struct kith_node *n, struct kith_peer *p)
 	kith_peer_changed(n, p);
 }
 
-void kith_marked_on_timer(struct kith_node *n, void *owner)
+void kith_marked_on_timer(struct kith_node *n, void *)
 {
 	struct kith_marked *m = n->marked;
 	uint32_t pings = 0;
 
-	(void)owner;
 	for (uint32_t i = 0; i < n->peers->count && pings < PINGS_AT_ONCE && !n->own->is_over;
 	     i++) {
 		struct kith_peer *p = kith_ring_at(n, m->cursor++ % n->peers->count);

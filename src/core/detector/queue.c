@@ -137,11 +137,10 @@ struct kith_peer *kith_queue_next(struct kith_node *n, enum kith_round_cause *ca
 	return NULL;
 }
 
-void kith_queue_on_sample(struct kith_node *n, void *owner)
+void kith_queue_on_sample(struct kith_node *n, void *)
 {
 	struct kith_peer *p = kith_peer_find(n, &n->budgets->sampled);
 
-	(void)owner;
 	if (p != NULL && kith_peer_is_up(p))
 		(void)kith_queue_round(n, p, KITH_CAUSE_PATH);
 }

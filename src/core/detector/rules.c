@@ -13,9 +13,8 @@ static kith_us interval(const struct kith_node *n)
 }
 
 static bool wants(const struct kith_node *n, const struct kith_peer *by,
-		  const struct kith_peer *target, const struct kith_suspicion *s)
+		  const struct kith_peer *target, const struct kith_suspicion *)
 {
-	(void)s;
 	return kith_suspect_wants(n, by, target);
 }
 

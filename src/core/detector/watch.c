@@ -8,11 +8,10 @@
 #include "core/mesh/mesh.h"
 
 /* The timer rests between its runs, so that a hub does not walk the members for each branch. */
-void kith_watch_on_timer(struct kith_node *n, void *owner)
+void kith_watch_on_timer(struct kith_node *n, void *)
 {
 	kith_us next_at = KITH_NEVER;
 
-	(void)owner;
 	for (uint32_t i = 0; i < n->peers->count; i++) {
 		struct kith_peer *p = kith_ring_at(n, i);
 		const kith_us at = kith_mesh_watch_at(n, p);

@@ -336,12 +336,11 @@ static void weigh_candidate(struct kith_node *n)
 	}
 }
 
-void kith_nat_on_timer(struct kith_node *n, void *owner)
+void kith_nat_on_timer(struct kith_node *n, void *)
 {
 	struct kith_nat *t = n->nat;
 	const bool is_full = !kith_mesh_is_partial(n);
 
-	(void)owner;
 	if (n->own->is_over)
 		return;
 	if (t->state == KITH_NAT_RESTING)

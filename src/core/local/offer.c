@@ -289,9 +289,8 @@ uint32_t kith_own_offers_queued(const struct kith_node *n, const uint8_t *key)
 	return count;
 }
 
-void kith_offer_on_timer(struct kith_node *n, void *owner)
+void kith_offer_on_timer(struct kith_node *n, void *)
 {
-	(void)owner;
 	kith_own_offers_sign(n);
 }
 

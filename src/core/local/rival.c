@@ -60,11 +60,10 @@ void kith_rival_watch(struct kith_node *n, struct kith_bytes body)
 }
 
 /* A rival behind a firewall is always silent, so silence allows only one move in each wait. */
-void kith_rival_on_timer(struct kith_node *n, void *owner)
+void kith_rival_on_timer(struct kith_node *n, void *)
 {
 	struct kith_rival *r = &n->own->rival;
 
-	(void)owner;
 	if (r->stream != 0)
 		kith_stream_abandon(n, r->stream);
 	r->stream = 0;

@@ -62,9 +62,8 @@ void kith_rotate_old(struct kith_node *n)
 		kith_rotate(n);
 }
 
-void kith_rotate_on_timer(struct kith_node *n, void *owner)
+void kith_rotate_on_timer(struct kith_node *n, void *)
 {
-	(void)owner;
 	kith_wipe(&n->own->secrets->former, sizeof(n->own->secrets->former));
 }
 

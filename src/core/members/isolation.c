@@ -133,7 +133,7 @@ void kith_isolation_judge(struct kith_node *n)
 	kith_isolation_judge_soon(n);
 }
 
-void kith_isolation_on_timer(struct kith_node *n, void *owner)
+void kith_isolation_on_timer(struct kith_node *n, void *)
 {
 	struct kith_peers *ps = n->peers;
 	bool is_scale_in = false;
@@ -145,7 +145,6 @@ void kith_isolation_on_timer(struct kith_node *n, void *owner)
 	const kith_us pause_us = is_isolated ? ISOLATED_PAUSE_PER_MEMBER_US : PAUSE_PER_MEMBER_US;
 	struct kith_event e = {.kind = is_isolated ? KITH_EVENT_ISOLATED : KITH_EVENT_REJOINED};
 
-	(void)owner;
 	ps->has_scale_in = may_be_cut_off && is_scale_in;
 	ps->next_census_at = n->now + ps->count * pause_us;
 	if (kith_timer_is_set(&ps->census) && ps->census.heap.at < ps->next_census_at)

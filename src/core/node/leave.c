@@ -145,9 +145,8 @@ void kith_leave_begin(struct kith_node *n)
 	start(n);
 }
 
-void kith_leave_on_timer(struct kith_node *n, void *owner)
+void kith_leave_on_timer(struct kith_node *n, void *)
 {
-	(void)owner;
 	if (n->leave->has_started)
 		step(n);
 	else

@@ -81,9 +81,8 @@ void kith_node_retain_failed(struct kith_node *n, bool on)
 	n->retains_failed = on;
 }
 
-void kith_lifecycle_on_timer(struct kith_node *n, void *owner)
+void kith_lifecycle_on_timer(struct kith_node *n, void *)
 {
-	(void)owner;
 	if (n->own->refute_due) {
 		n->own->refute_due = false;
 		kith_own_refute(n);
@@ -94,9 +93,8 @@ void kith_lifecycle_on_timer(struct kith_node *n, void *owner)
 	}
 }
 
-void kith_lifecycle_on_sweep(struct kith_node *n, void *owner)
+void kith_lifecycle_on_sweep(struct kith_node *n, void *)
 {
-	(void)owner;
 	kith_peers_sweep(n);
 	kith_expel_on_sweep(n);
 	kith_cluster_keys_sweep(n);

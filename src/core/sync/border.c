@@ -119,12 +119,11 @@ bool kith_border_needs_no_sync(const struct kith_node *n, const struct kith_stre
 	       kith_peer_lists(p, &s->addr) >= 0;
 }
 
-void kith_border_on_timer(struct kith_node *n, void *owner)
+void kith_border_on_timer(struct kith_node *n, void *)
 {
 	struct kith_border *b = n->border;
 	struct kith_peer *p = kith_peer_find(n, &b->watched);
 
-	(void)owner;
 	if (p == NULL || !kith_peer_is_up(p) || n->own->is_over || b->pings++ == 2 * PATIENCE_PINGS)
 		return;
 	b->is_asked = true;

@@ -436,11 +436,10 @@ static bool has_window(struct kith_node *n, int group)
 	return *w != NULL;
 }
 
-void kith_crossing_on_timer(struct kith_node *n, void *owner)
+void kith_crossing_on_timer(struct kith_node *n, void *)
 {
 	bool is_far[KITH_GROUPS];
 
-	(void)owner;
 	(void)kith_zone_far_groups(n, is_far);
 	for (int priority = 0; priority < KITH_PARCEL_PRIORITIES; priority++)
 		review(n, priority, is_far);

@@ -30,10 +30,8 @@ static void read_output(struct kith_job *job)
 		ev_io_stop(job->checker->host->loop, &job->io);
 }
 
-static void on_output(struct ev_loop *loop, ev_io *io, int events)
+static void on_output(struct ev_loop *, ev_io *io, int)
 {
-	(void)loop;
-	(void)events;
 	read_output(io->data);
 }
 

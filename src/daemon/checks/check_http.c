@@ -228,10 +228,8 @@ static void ask(struct kith_checker *c)
 	}
 }
 
-static void on_again(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_again(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	ask(timer->data);
 }
 

@@ -8,20 +8,16 @@ static void start(struct kith_job *job)
 	kith_job_done(job, KITH_SERVICE_CRITICAL);
 }
 
-void kith_check_http_ended(struct kith_checker *checker, pid_t pid)
+void kith_check_http_ended(struct kith_checker *, pid_t)
 {
-	(void)checker;
-	(void)pid;
 }
 
-void kith_check_http_free(struct kith_checker *checker)
+void kith_check_http_free(struct kith_checker *)
 {
-	(void)checker;
 }
 
-uint64_t kith_check_http_starts(const struct kith_checker *checker)
+uint64_t kith_check_http_starts(const struct kith_checker *)
 {
-	(void)checker;
 	return 0;
 }
 

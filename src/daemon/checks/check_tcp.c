@@ -100,10 +100,8 @@ static void dial_next(struct kith_job *job)
 		kith_job_done(job, KITH_SERVICE_CRITICAL);
 }
 
-static void on_silence(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_silence(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	dial_next(timer->data);
 }
 
@@ -119,15 +117,13 @@ static bool is_itself(int fd)
 	       memcmp(&ours, &theirs, len) == 0;
 }
 
-static void on_connected(struct ev_loop *loop, ev_io *io, int events)
+static void on_connected(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_job *job = io->data;
 	const struct kith_addr *a = &job->addrs[io - job->dials];
 	socklen_t len = sizeof(int);
 	int error = 0;
 
-	(void)loop;
-	(void)events;
 	if (getsockopt(io->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
 		error = errno;
 	if (error == 0 && is_itself(io->fd))

@@ -86,13 +86,12 @@ void kith_job_fail(struct kith_job *job, const char *what, int error)
 	kith_job_done(job, KITH_SERVICE_CRITICAL);
 }
 
-static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timeout(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct kith_job *job = timer->data;
 	char text[64];
 	struct kith_text t;
 
-	(void)events;
 	if (ev_timer_remaining(loop, timer) < -overdue_s) {
 		kith_job_skip(job, "kithd fell behind");
 		return;
@@ -195,13 +194,11 @@ void kith_checker_turn(struct kith_checker *c)
 
 /* --- processes ------------------------------------------------------------------------------- */
 
-static void on_child(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_child(struct ev_loop *, ev_signal *signal, int)
 {
 	struct kith_checker *c = signal->data;
 	siginfo_t info = {0};
 
-	(void)loop;
-	(void)events;
 	while (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0) {
 		const pid_t pid = info.si_pid;
 

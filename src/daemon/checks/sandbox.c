@@ -102,15 +102,13 @@ static bool is_in_word(char c)
 	return isalnum((unsigned char)c) || (c != '\0' && strchr("/._-+@", c) != NULL);
 }
 
-static bool prints(const char *command, const char *output, const char *text)
+static bool prints(const char *, const char *output, const char *text)
 {
-	(void)command;
 	return strstr(output, text) != NULL;
 }
 
-static bool runs(const char *command, const char *output, const char *program)
+static bool runs(const char *command, const char *, const char *program)
 {
-	(void)output;
 	for (const char *p = command; (p = strstr(p, program)) != NULL; p++)
 		if ((p == command || p[-1] == '/' || !is_in_word(p[-1])) &&
 		    p[strlen(program)] == ' ')

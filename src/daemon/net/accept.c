@@ -7,11 +7,10 @@
 
 enum { ACCEPTS_A_TURN = 64 };
 
-static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct kith_accept *a = timer->data;
 
-	(void)events;
 	ev_io_start(loop, &a->io);
 }
 
@@ -37,11 +36,10 @@ static bool accept_some(struct kith_accept *a)
 	return true;
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *loop, ev_io *io, int)
 {
 	struct kith_accept *a = io->data;
 
-	(void)events;
 	if (accept_some(a))
 		return;
 	a->host->limits.descriptors++;

@@ -63,10 +63,8 @@ static void release(struct kith_chaos *c, kith_us until)
 	c->is_releasing = false;
 }
 
-static void on_due(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_due(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	release(timer->data, kith_clock_now());
 }
 
@@ -94,9 +92,8 @@ bool kith_chaos_takes(struct kith_chaos *c, enum kith_chaos_way way, const struc
 	return true;
 }
 
-static void on_resume(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_resume(struct ev_loop *loop, ev_timer *timer, int)
 {
-	(void)events;
 	ev_io_start(loop, timer->data);
 }
 

@@ -121,11 +121,10 @@ static void read_some(struct client *c)
 		destroy(c);
 }
 
-static void on_event(struct ev_loop *loop, ev_io *io, int events)
+static void on_event(struct ev_loop *, ev_io *io, int events)
 {
 	struct client *c = io->data;
 
-	(void)loop;
 	/* A broken connection shows as both; a write finds out without harming unread requests. */
 	if (events & EV_WRITE)
 		flush(c);

@@ -68,12 +68,11 @@ struct kith_dns_cache {
 	size_t count;
 };
 
-static void on_wait_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_wait_over(struct ev_loop *loop, ev_timer *timer, int)
 {
 	const struct kith_dns_cache *cache = timer->data;
 	struct entry *e = KITH_CONTAINER(timer, struct entry, wait);
 
-	(void)events;
 	if (e->is_slow || e->count > 0)
 		ev_timer_stop(loop, timer);
 	e->is_slow = true;
@@ -81,12 +80,11 @@ static void on_wait_over(struct ev_loop *loop, ev_timer *timer, int events)
 }
 
 static void on_resolved(void *ctx, uint64_t index, const struct kith_addr *addrs, size_t count,
-			const char *why)
+			const char *)
 {
 	struct kith_dns_cache *cache = ctx;
 	struct entry *e = cache->entries[index];
 
-	(void)why;
 	e->is_resolving = false;
 	e->has_failed = count == 0;
 	e->resolved_at = kith_clock_now();
@@ -185,12 +183,10 @@ static void ask_forwarder(struct query *q)
 }
 
 /* Sends the repeats, and resumes the clients of a family that already has its addresses. */
-static void on_step(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_step(struct ev_loop *, ev_timer *timer, int)
 {
 	struct entry *e = KITH_CONTAINER(timer, struct entry, step);
 
-	(void)loop;
-	(void)events;
 	for (size_t i = 0; i < FAMILIES; i++)
 		if (e->forwarded.queries[i].is_due)
 			ask_forwarder(&e->forwarded.queries[i]);

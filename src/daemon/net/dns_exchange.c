@@ -156,11 +156,10 @@ static void read_stream(struct flow *f)
 }
 
 /* EV_CUSTOM reports an earlier error, because on_done may be called only from the loop. */
-static void on_socket(struct ev_loop *loop, ev_io *io, int events)
+static void on_socket(struct ev_loop *, ev_io *io, int events)
 {
 	struct flow *f = io->data;
 
-	(void)loop;
 	if ((events & EV_CUSTOM) != 0)
 		finish_flow(f, 0);
 	else if (!f->exchange->request.is_tcp)
@@ -229,13 +228,11 @@ static void schedule_repeat(struct kith_dns_exchange *e)
 		ev_timer_start(e->loop, &e->repeat);
 }
 
-static void on_repeat(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_repeat(struct ev_loop *, ev_timer *timer, int)
 {
 	struct kith_dns_exchange *e = timer->data;
 	const bool has_fresh_port = has_spare_socket(e) && open_flow(e);
 
-	(void)loop;
-	(void)events;
 	if (!has_fresh_port && !e->request.is_tcp)
 		write_datagram(e->flows);
 	e->copies++;
@@ -255,10 +252,8 @@ void kith_dns_exchange_share(struct kith_dns_exchange *e, size_t queries)
 
 /* --- exchanges ------------------------------------------------------------------------------- */
 
-static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timeout(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	finish(timer->data, 0);
 }
 

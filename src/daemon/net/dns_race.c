@@ -141,12 +141,10 @@ static void on_done(void *ctx, uint8_t *answer, size_t len)
 	(void)advance(a->race);
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *, ev_timer *timer, int)
 {
 	struct kith_dns_race *r = timer->data;
 
-	(void)loop;
-	(void)events;
 	r->ticks++;
 	for (struct kith_dns_attempt *a = r->attempts; a < r->attempts + r->count; a++) {
 		a->ticks += a->is_asked;

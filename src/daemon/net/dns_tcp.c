@@ -282,11 +282,10 @@ static void read_some(struct connection *c)
 	go_on(c);
 }
 
-static void on_event(struct ev_loop *loop, ev_io *io, int events)
+static void on_event(struct ev_loop *, ev_io *io, int events)
 {
 	struct connection *c = io->data;
 
-	(void)loop;
 	if ((events & EV_CUSTOM) != 0)
 		go_on(c);
 	else if (c->out != NULL)
@@ -344,10 +343,8 @@ static void close_idle(struct kith_dns_tcp *tcp, size_t keep)
 	}
 }
 
-static void on_idle(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_idle(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	close_idle(timer->data, SIZE_MAX);
 	set_timer(timer->data);
 }

@@ -57,11 +57,10 @@ static void mark_alive(struct kith_dns_upstream *u)
 		set_health(u, KITH_DNS_HEALTHY);
 }
 
-static void on_pinged(void *ctx, uint8_t *answer, size_t len)
+static void on_pinged(void *ctx, uint8_t *answer, size_t)
 {
 	struct kith_dns_upstream *u = ctx;
 
-	(void)len;
 	if (answer != NULL)
 		mark_alive(u);
 	else if (!u->has_answered && !u->has_returned)
@@ -69,11 +68,10 @@ static void on_pinged(void *ctx, uint8_t *answer, size_t len)
 	kith_dns_exchange_free(&u->ping);
 }
 
-static void on_probed(void *ctx, uint8_t *answer, size_t len)
+static void on_probed(void *ctx, uint8_t *answer, size_t)
 {
 	struct kith_dns_upstream *u = ctx;
 
-	(void)len;
 	u->has_answered |= answer != NULL;
 	u->is_overtaken &= answer == NULL;
 	if (!u->has_returned && u->has_answered && u->health != KITH_DNS_REFUSING)
@@ -135,12 +133,10 @@ static void send_control(struct kith_dns_upstream *u)
 		send_query(u, (struct kith_bytes){u->control_query, u->control_len}, on_control);
 }
 
-static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_retry(struct ev_loop *, ev_timer *timer, int)
 {
 	struct kith_dns_upstream *u = timer->data;
 
-	(void)loop;
-	(void)events;
 	probe(u, &(struct kith_dns_name){.len = 0});
 	if (u->health == KITH_DNS_REFUSING)
 		send_control(u);

@@ -19,10 +19,8 @@ static struct connection {
 } recent[RECENT_MAX];
 
 /* At the stop, the timer only wakes the loop. */
-static void on_timer(struct ev_loop *loop, ev_timer *expired, int events)
+static void on_timer(struct ev_loop *loop, ev_timer *, int)
 {
-	(void)expired;
-	(void)events;
 	kith_handover_serve(loop);
 }
 

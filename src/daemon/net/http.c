@@ -101,17 +101,13 @@ static void run(struct kith_httpd *h)
 	ev_timer_start(h->host->loop, &h->again);
 }
 
-static void on_ready(struct ev_loop *loop, ev_io *io, int events)
+static void on_ready(struct ev_loop *, ev_io *io, int)
 {
-	(void)loop;
-	(void)events;
 	run(io->data);
 }
 
-static void on_again(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_again(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	run(timer->data);
 }
 
@@ -126,11 +122,10 @@ static void start_patience(struct kith_httpd *h, struct client *client)
 		ev_timer_again(h->host->loop, &h->look);
 }
 
-static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_look(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct kith_httpd *h = timer->data;
 
-	(void)events;
 	while (!kith_list_is_empty(&h->clients)) {
 		struct client *first = KITH_CONTAINER(h->clients.next, struct client, link);
 
@@ -181,14 +176,12 @@ static void wake(struct exchange *e)
 	MHD_resume_connection(e->mhd);
 }
 
-static void on_hung_up(struct ev_loop *loop, ev_io *io, int events)
+static void on_hung_up(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_httpd *h = io->data;
 	struct epoll_event gone[64];
 	const int n = epoll_wait(io->fd, gone, sizeof gone / sizeof *gone, 0);
 
-	(void)loop;
-	(void)events;
 	for (int i = 0; i < n; i++) {
 		struct exchange *e = ((struct client *)gone[i].data.ptr)->asleep;
 
@@ -219,12 +212,11 @@ static enum MHD_Result sleep_on(struct exchange *e)
 /* --- sending --------------------------------------------------------------------------------- */
 
 /* The library calls this whenever the client can take more of a stream. */
-static ssize_t read_stream(void *cls, uint64_t position, char *out, size_t room)
+static ssize_t read_stream(void *cls, uint64_t, char *out, size_t room)
 {
 	struct exchange *e = cls;
 	const size_t len = e->unsent < room ? e->unsent : room;
 
-	(void)position;
 	if (e->client->asleep != NULL)
 		return 0;
 	if (e->is_gone || e->h->is_stopping || !kith_http_is_stream(e->call))
@@ -314,15 +306,12 @@ static enum MHD_Result ask(struct exchange *e, const char *method)
 
 /* The library calls this once for the headers, once for each piece of a body, at its end, and again after a
  * sleep. */
-static enum MHD_Result on_request(void *cls, struct MHD_Connection *mhd, const char *url,
+static enum MHD_Result on_request(void *, struct MHD_Connection *, const char *,
 				  const char *method, const char *version, const char *data, size_t *len,
 				  void **context)
 {
 	struct exchange *e = *context;
 
-	(void)cls;
-	(void)mhd;
-	(void)url;
 	if (e == NULL || e->is_gone || e->h->is_stopping)
 		return MHD_NO;
 	if (!e->has_begun) {
@@ -378,14 +367,11 @@ static void drop(struct exchange *e)
 	free(e);
 }
 
-static void on_completed(void *cls, struct MHD_Connection *mhd, void **context,
-			 enum MHD_RequestTerminationCode how)
+static void on_completed(void *, struct MHD_Connection *, void **context,
+			 enum MHD_RequestTerminationCode)
 {
 	struct exchange *e = *context;
 
-	(void)cls;
-	(void)mhd;
-	(void)how;
 	if (e == NULL)
 		return;
 	e->h->sending -= e->is_sending;

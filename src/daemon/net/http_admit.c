@@ -53,10 +53,8 @@ void kith_httpd_peers_fini(struct kith_httpd_peers *peers)
 	ev_timer_stop(peers->host->loop, &peers->linger);
 }
 
-static void on_linger_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_linger_over(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	kith_httpd_peers_fini(timer->data);
 }
 

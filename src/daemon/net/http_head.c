@@ -48,12 +48,11 @@ struct head {
 	size_t size;
 };
 
-static enum MHD_Result count_header(void *cls, enum MHD_ValueKind kind, const char *name,
+static enum MHD_Result count_header(void *cls, enum MHD_ValueKind, const char *name,
 				    const char *value)
 {
 	struct head *head = cls;
 
-	(void)kind;
 	head->hosts += strcasecmp(name, "Host") == 0;
 	head->lengths += strcasecmp(name, "Content-Length") == 0;
 	head->codings += strcasecmp(name, "Transfer-Encoding") == 0;

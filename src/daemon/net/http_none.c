@@ -3,10 +3,9 @@
 #include "daemon/net/http.h"
 #include <stddef.h>
 
-int kith_httpd_open(struct kith_http_sockets *s, const struct kith_conf *c, struct kith_log *log,
+int kith_httpd_open(struct kith_http_sockets *s, const struct kith_conf *c, struct kith_log *,
 		    struct kith_report *r)
 {
-	(void)log;
 	*s = (struct kith_http_sockets){.local = -1};
 	if (!kith_conf_is_set(c, KITH_OPTION_HTTP_LISTEN))
 		return 0;
@@ -15,17 +14,13 @@ int kith_httpd_open(struct kith_http_sockets *s, const struct kith_conf *c, stru
 	return 78;
 }
 
-void kith_httpd_close(struct kith_http_sockets *s)
+void kith_httpd_close(struct kith_http_sockets *)
 {
-	(void)s;
 }
 
-int kith_httpd_start(struct kith_httpd **out, struct kith_host *host, const struct kith_http_sockets *s,
-		     const struct kith_http_host *lent)
+int kith_httpd_start(struct kith_httpd **out, struct kith_host *, const struct kith_http_sockets *,
+		     const struct kith_http_host *)
 {
-	(void)host;
-	(void)s;
-	(void)lent;
 	*out = NULL;
 	return 0;
 }
@@ -35,27 +30,23 @@ void kith_httpd_stop(struct kith_httpd **h)
 	*h = NULL;
 }
 
-bool kith_httpd_flush(struct kith_httpd *h)
+bool kith_httpd_flush(struct kith_httpd *)
 {
-	(void)h;
 	return false;
 }
 
-kith_us kith_httpd_deadline(const struct kith_httpd *h)
+kith_us kith_httpd_deadline(const struct kith_httpd *)
 {
-	(void)h;
 	return KITH_NEVER;
 }
 
-bool kith_httpd_is_flushed(const struct kith_httpd *h)
+bool kith_httpd_is_flushed(const struct kith_httpd *)
 {
-	(void)h;
 	return true;
 }
 
-struct kith_http_counters kith_httpd_counted(const struct kith_httpd *h)
+struct kith_http_counters kith_httpd_counted(const struct kith_httpd *)
 {
-	(void)h;
 	return (struct kith_http_counters){0};
 }
 

@@ -8,13 +8,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-static void answer(struct ev_loop *loop, ev_io *io, int events)
+static void answer(struct ev_loop *loop, ev_io *io, int)
 {
 	struct kith_writer w;
 	struct kith_buf out;
 	char handshake[512];
 
-	(void)events;
 	if (!ev_is_active(io))
 		return;
 	ev_io_stop(loop, io);

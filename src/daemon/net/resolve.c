@@ -116,18 +116,15 @@ static void reply(struct ev_loop *loop, struct question *q)
 	free_question(loop, q);
 }
 
-static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_deadline(struct ev_loop *loop, ev_timer *timer, int)
 {
-	(void)events;
 	reply(loop, KITH_CONTAINER(timer, struct question, deadline));
 }
 
-static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_retry(struct ev_loop *, ev_timer *timer, int)
 {
 	struct question *q = KITH_CONTAINER(timer, struct question, retry);
 
-	(void)loop;
-	(void)events;
 	start_thread(q->lookup);
 	q->awaited = q->lookup->running & ~q->failed;
 }
@@ -191,12 +188,10 @@ static void end_thread(struct kith_resolver *r, const struct kith_lookup_answer 
 		free_lookup(l);
 }
 
-static void on_answers(struct ev_loop *loop, ev_io *io, int events)
+static void on_answers(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_lookup_answer answer;
 
-	(void)loop;
-	(void)events;
 	while (recv(io->fd, &answer, sizeof answer, MSG_DONTWAIT) == (ssize_t)sizeof answer)
 		end_thread(io->data, &answer);
 }

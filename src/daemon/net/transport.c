@@ -21,12 +21,10 @@ static const struct kith_loop_turn *current_turn(struct kith_transport *t)
 	return &t->turn;
 }
 
-static void on_datagrams(struct ev_loop *loop, ev_io *io, int events)
+static void on_datagrams(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_transport *t = io->data;
 
-	(void)loop;
-	(void)events;
 	kith_udp_read(t->udp, io->fd, current_turn(t));
 }
 
@@ -58,12 +56,11 @@ static bool inject_fault(void *ctx, bool is_outgoing, const struct kith_addr *pe
 				len);
 }
 
-static void on_stream(struct ev_loop *loop, ev_io *io, int events)
+static void on_stream(struct ev_loop *, ev_io *io, int events)
 {
 	struct watcher *w = KITH_CONTAINER(io, struct watcher, io);
 	struct kith_transport *t = io->data;
 
-	(void)loop;
 	current_turn(t);
 	events = kith_chaos_admit(t->host->chaos, &w->pause, io, events);
 	if (events != 0)

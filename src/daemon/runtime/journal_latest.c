@@ -57,11 +57,10 @@ static bool set_last(struct latest *l, uint64_t key)
 	return kith_map_put(&l->index, key, slot);
 }
 
-static void note(void *latest, struct kith_bytes line, const struct kith_history_entry *e)
+static void note(void *latest, struct kith_bytes, const struct kith_history_entry *e)
 {
 	struct latest *l = latest;
 
-	(void)line;
 	l->number++;
 	if (strcmp(e->kind, "service") == 0)
 		l->lacks_memory |= !set_last(l, key_of(e->node, e->service, e->id));
@@ -69,13 +68,12 @@ static void note(void *latest, struct kith_bytes line, const struct kith_history
 		l->lacks_memory |= !set_last(l, key_of(e->node, "", ""));
 }
 
-static void copy(void *latest, struct kith_bytes line, const struct kith_history_entry *e)
+static void copy(void *latest, struct kith_bytes, const struct kith_history_entry *e)
 {
 	struct latest *l = latest;
 	struct kith_history_entry last = *e;
 	char text[KITH_HISTORY_LINE_BYTES];
 
-	(void)line;
 	if (++l->number != last_of(l, key_of(e->node, e->service, e->id)) ||
 	    strcmp(e->kind, "service") != 0)
 		return;

@@ -41,11 +41,10 @@ struct wanted {
 	bool has_left_too;
 };
 
-static bool passes_filter(void *ctx, const struct kith_member *m, const struct kith_offer *o)
+static bool passes_filter(void *ctx, const struct kith_member *m, const struct kith_offer *)
 {
 	const struct wanted *wanted = ctx;
 
-	(void)o;
 	return kith_filter_selects(&wanted->filter, wanted->app, m);
 }
 

@@ -12,12 +12,11 @@
 
 #include <string.h>
 
-static void write_problem(struct kith_condition *s, const struct kith_problem *p, void *ctx)
+static void write_problem(struct kith_condition *, const struct kith_problem *p, void *ctx)
 {
 	struct kith_request *r = ctx;
 	struct kith_writer *w = &r->w;
 
-	(void)s;
 	kith_write_map(w);
 	kith_write_key_text(w, "code", p->code);
 	kith_write_key(w, "member");

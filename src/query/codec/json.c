@@ -25,9 +25,8 @@ static void json_open(struct kith_writer *w, bool is_map)
 	add(w, is_map ? "{" : "[");
 }
 
-static void json_close(struct kith_writer *w, bool is_map, size_t at, uint32_t count)
+static void json_close(struct kith_writer *w, bool is_map, size_t, uint32_t)
 {
-	(void)at, (void)count;
 	add(w, is_map ? "}" : "]");
 }
 

@@ -79,10 +79,9 @@ ON_WORD(false, .type = KITH_TREE_BOOL, .u = 0)
 ON_STRING(str, KITH_TREE_TEXT)
 ON_STRING(bin, KITH_TREE_BIN)
 
-int kith_tree_on_ext(struct kith_tree_user *u, const char *base, const char *p,
-			  unsigned int len, uint32_t *number)
+int kith_tree_on_ext(struct kith_tree_user *u, const char *, const char *,
+			  unsigned int, uint32_t *)
 {
-	(void)base, (void)p, (void)len, (void)number;
 	return refuse(u, KITH_EMALFORMED);
 }
 
@@ -125,24 +124,21 @@ static int item_done(struct kith_tree_user *u, uint32_t container)
 	return 0;
 }
 
-int kith_tree_on_array_item(struct kith_tree_user *u, const uint32_t *array, uint32_t item)
+int kith_tree_on_array_item(struct kith_tree_user *u, const uint32_t *array, uint32_t)
 {
-	(void)item;
 	return item_done(u, *array);
 }
 
 int kith_tree_on_map_item(struct kith_tree_user *u, const uint32_t *map, uint32_t key,
-			       uint32_t value)
+			       uint32_t)
 {
-	(void)value;
 	if (u->tokens[key].type != KITH_TREE_TEXT)
 		return refuse(u, KITH_EMALFORMED);
 	return item_done(u, *map);
 }
 
-uint32_t kith_tree_on_root(struct kith_tree_user *u)
+uint32_t kith_tree_on_root(struct kith_tree_user *)
 {
-	(void)u;
 	return 0;
 }
 

@@ -124,9 +124,8 @@ static bool is_host(struct kith_bytes text)
 	       !(kith_addr_scan(copy, 0, &addr) == 0 && kith_addr_is_unspecified(&addr));
 }
 
-static bool is_any(struct kith_bytes text)
+static bool is_any(struct kith_bytes)
 {
-	(void)text;
 	return true;
 }
 

@@ -469,9 +469,8 @@ static void branch_crash(void *m, const char *service, uint32_t hosts)
 	sample(m, "kith_branch_crashes", &(struct label){"service", kith_bytes_of(service)}, 1, hosts);
 }
 
-static void branch_crashes(struct scrape *m, const char *name)
+static void branch_crashes(struct scrape *m, const char *)
 {
-	(void)name;
 	if (m->s->host.directory->is_hub)
 		kith_crashes_count(m->s, branch_crash, m);
 }

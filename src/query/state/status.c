@@ -16,12 +16,11 @@ struct tally {
 	char first[200]; /* the first problem's sentence */
 };
 
-static void tally_one(struct kith_condition *s, const struct kith_problem *p, void *ctx)
+static void tally_one(struct kith_condition *, const struct kith_problem *p, void *ctx)
 {
 	struct tally *tally = ctx;
 	struct kith_text t;
 
-	(void)s;
 	if (p->is_note || tally->count++ > 0)
 		return;
 	kith_text_init(&t, tally->first, sizeof(tally->first));

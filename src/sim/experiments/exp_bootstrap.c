@@ -32,13 +32,12 @@ struct watch {
 	kith_us began, done; /* virtual; done 0: not yet */
 };
 
-static void on_event(void *ctx, struct cluster_node *n, const struct kith_event *e)
+static void on_event(void *ctx, struct cluster_node *n, const struct kith_event *)
 {
 	struct watch *w = ctx;
 	struct kith_view v;
 	bool is_full;
 
-	(void)e;
 	kith_node_view(n->node, &v);
 	is_full = v.alive >= n->cluster->count;
 	if (is_full == w->is_full[n->index])

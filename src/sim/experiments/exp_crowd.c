@@ -50,11 +50,10 @@ static void on_event(void *ctx, struct cluster_node *n, const struct kith_event 
 	w->told += e->kind == KITH_EVENT_LEFT ? 1 : 0;
 }
 
-static bool all_know(struct cluster *c, void *arg)
+static bool all_know(struct cluster *, void *arg)
 {
 	const struct watch *w = arg;
 
-	(void)c;
 	return w->told >= w->wanted;
 }
 

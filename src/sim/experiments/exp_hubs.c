@@ -46,9 +46,8 @@ static double branch_bytes(const struct cluster *c)
 	return sent_bytes(c, PUBLIC_HOSTS, c->count) / (c->count - PUBLIC_HOSTS);
 }
 
-static bool all_follow(struct cluster *c, void *unused)
+static bool all_follow(struct cluster *c, void *)
 {
-	(void)unused;
 	for (uint32_t i = 0; i < c->count; i++)
 		if ((c->nodes[i].seed_hosts & NEW_HUBS) == 0 ||
 		    kith_node_hubs_of(c->nodes[i].node, &c->nodes[i].mid) != KITH_HUBS_FOLLOWED)
@@ -56,9 +55,8 @@ static bool all_follow(struct cluster *c, void *unused)
 	return true;
 }
 
-static bool is_confirmed(struct cluster *c, void *unused)
+static bool is_confirmed(struct cluster *c, void *)
 {
-	(void)unused;
 	return cluster_are_hubs_followed(c, ENTRY);
 }
 

@@ -77,12 +77,11 @@ static bool is_known(struct cluster *c, void *arg)
 }
 
 /* Both sides have given the other up. */
-static bool is_apart(struct cluster *c, void *unused)
+static bool is_apart(struct cluster *c, void *)
 {
 	const uint32_t first = c->count / REGIONS;
 	uint32_t running[2] = {0, 0}, i;
 
-	(void)unused;
 	for (i = 0; i < c->count; i++)
 		running[i >= first] += c->nodes[i].node != NULL;
 	for (i = 0; i < c->count; i++) {

@@ -54,11 +54,10 @@ static kith_us sample_hub(struct cluster *c, uint32_t victim, struct sim_samples
 	return known_us;
 }
 
-static bool is_tagged(struct cluster *c, void *unused)
+static bool is_tagged(struct cluster *c, void *)
 {
 	struct kith_member m;
 
-	(void)unused;
 	for (uint32_t i = 0; i < c->count; i++)
 		if (!cluster_member(c, i, HUBS, &m) || m.tags.len <= 1)
 			return false;

@@ -263,9 +263,8 @@ void sim_pick(struct cluster *c, bool *picked, uint32_t count)
 	}
 }
 
-bool sim_all_see_all(struct cluster *c, void *unused)
+bool sim_all_see_all(struct cluster *c, void *)
 {
-	(void)unused;
 	return cluster_all_see_all(c);
 }
 

@@ -145,9 +145,8 @@ void scenario_run_wait(struct scenario *s, const struct scenario_value *v)
 	observers_require(&q.observers);
 }
 
-void scenario_run_mark(struct scenario *s, const struct scenario_value *v)
+void scenario_run_mark(struct scenario *s, const struct scenario_value *)
 {
-	(void)v;
 	s->mark = s->cluster->world.now;
 	answers_mark(s->cluster);
 }
@@ -167,9 +166,8 @@ void scenario_run_never(struct scenario *s, const struct scenario_value *v)
 	observers_await(s, &v[2], &v[0], true);
 }
 
-void scenario_run_allow(struct scenario *s, const struct scenario_value *v)
+void scenario_run_allow(struct scenario *s, const struct scenario_value *)
 {
-	(void)v;
 	observers_settle(s);
 	cluster_allow_all(s->cluster);
 }

@@ -87,9 +87,8 @@ static void sample(struct score *s, uint32_t host)
 	}
 }
 
-static void rely(void *ctx, struct cluster_node *n, const struct kith_event *e)
+static void rely(void *, struct cluster_node *n, const struct kith_event *e)
 {
-	(void)ctx;
 	answers_rely(n, cluster_clock(n->cluster, n->index), e);
 }
 

@@ -274,9 +274,8 @@ static void merge(struct run *run)
 			watch_seed(c, i, 0, CHECKER_MERGE);
 }
 
-static bool is_sound(struct cluster *c, void *arg)
+static bool is_sound(struct cluster *c, void *)
 {
-	(void)arg;
 	return conditions_recovery_us(c) != KITH_NEVER;
 }
 
@@ -436,9 +435,8 @@ static void catch_up(struct run *run)
 
 /* --- a run -------------------------------------------------------------------------------------- */
 
-static void first_start(struct swarm *s, uint32_t i, uint32_t unused)
+static void first_start(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	if (!s->is_gone[i])
 		swarm_start(s, i);
 }

@@ -48,9 +48,8 @@ static void babble(struct swarm *s, uint32_t k, uint32_t seed)
 	cluster_stranger_send(s->strangers[k], bytes, 1 + kith_rng_below(&r, sizeof(bytes)));
 }
 
-static void hang_up(struct swarm *s, uint32_t k, uint32_t unused)
+static void hang_up(struct swarm *s, uint32_t k, uint32_t)
 {
-	(void)unused;
 	cluster_stranger_hang_up(s->strangers[k]);
 }
 

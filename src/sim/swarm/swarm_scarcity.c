@@ -3,10 +3,8 @@
 
 #include "sim/world/cpu.h"
 
-void swarm_link_up(struct swarm *s, uint32_t unused, uint32_t unused2)
+void swarm_link_up(struct swarm *s, uint32_t, uint32_t)
 {
-	(void)unused;
-	(void)unused2;
 	s->cluster->net.links[SWARM_LINK].shape.loss_ppm = 0;
 }
 
@@ -20,10 +18,8 @@ void swarm_outage(struct swarm *s, struct kith_rng *r)
 	swarm_later(s, cluster_now(s->cluster) + during, swarm_link_up, 0, 0);
 }
 
-void swarm_feed(struct swarm *s, uint32_t unused, uint32_t unused2)
+void swarm_feed(struct swarm *s, uint32_t, uint32_t)
 {
-	(void)unused;
-	(void)unused2;
 	for (struct cpu_budget *b = s->cluster->budgets; b != NULL; b = b->next)
 		b->millicores = 1000 * SWARM_HOSTS_MAX;
 }

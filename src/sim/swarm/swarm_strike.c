@@ -59,9 +59,8 @@ static void kill_process(struct swarm *s, uint32_t i)
 	s->cluster->net.hosts[i].stopped = false;
 }
 
-static void start_again(struct swarm *s, uint32_t i, uint32_t unused)
+static void start_again(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	if (s->cluster->nodes[i].node != NULL)
 		return;
 	swarm_say(s, "start n%02u", i);
@@ -110,9 +109,8 @@ static void power(struct swarm *s, struct kith_rng *r)
 	later(s, down, start_again, i, 0);
 }
 
-void swarm_end_process(struct swarm *s, uint32_t i, uint32_t unused)
+void swarm_end_process(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	if (s->is_leaving[i])
 		kill_process(s, i);
 	s->is_leaving[i] = false;
@@ -147,9 +145,8 @@ static void announce(struct swarm *s, struct kith_rng *r)
 	later(s, away, start_again, i, 0);
 }
 
-void swarm_resume(struct swarm *s, uint32_t i, uint32_t unused)
+void swarm_resume(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	if (s->cluster->nodes[i].node != NULL && s->cluster->net.hosts[i].stopped)
 		cluster_resume(s->cluster, i);
 }
@@ -203,9 +200,8 @@ static void reseed(struct swarm *s, struct kith_rng *r)
 	later(s, away, start_again, 0, 0);
 }
 
-void swarm_reset(struct swarm *s, uint32_t i, uint32_t unused)
+void swarm_reset(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	cluster_disk_hangs(s->cluster, i, false);
 	if (s->cluster->nodes[i].node == NULL || s->is_leaving[i])
 		return;
@@ -238,9 +234,8 @@ static void drift(struct swarm *s, struct kith_rng *r)
 	cluster_drift(s->cluster, i, ppm);
 }
 
-static void set_clock(struct swarm *s, uint32_t i, uint32_t unused)
+static void set_clock(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	cluster_wall_skew(s->cluster, i, 0, true);
 }
 
@@ -270,12 +265,10 @@ static void clog_host(struct swarm *s, struct kith_rng *r)
 	cluster_clog(s->cluster, i, during);
 }
 
-static void together(struct swarm *s, uint32_t unused, uint32_t unused2)
+static void together(struct swarm *s, uint32_t, uint32_t)
 {
 	uint32_t i;
 
-	(void)unused;
-	(void)unused2;
 	for (i = 0; i < s->plan->hosts; i++)
 		s->cluster->net.hosts[i].group = 0;
 }
@@ -314,9 +307,8 @@ static void cut(struct swarm *s, struct kith_rng *r)
 	later(s, during, mend, a, b);
 }
 
-static void hear(struct swarm *s, uint32_t i, uint32_t unused)
+static void hear(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	cluster_deafen(s->cluster, i, false);
 }
 
@@ -330,9 +322,8 @@ static void deaf(struct swarm *s, struct kith_rng *r)
 	later(s, during, hear, i, 0);
 }
 
-static void speak(struct swarm *s, uint32_t i, uint32_t unused)
+static void speak(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	cluster_mute(s->cluster, i, false);
 }
 
@@ -346,9 +337,8 @@ static void mute(struct swarm *s, struct kith_rng *r)
 	later(s, during, speak, i, 0);
 }
 
-static void online(struct swarm *s, uint32_t i, uint32_t unused)
+static void online(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	cluster_reconnect(s->cluster, i);
 }
 
@@ -362,9 +352,8 @@ static void offline(struct swarm *s, struct kith_rng *r)
 	later(s, during, online, i, 0);
 }
 
-static void plane_up(struct swarm *s, uint32_t k, uint32_t unused)
+static void plane_up(struct swarm *s, uint32_t k, uint32_t)
 {
-	(void)unused;
 	s->cluster->net.plane_down[k] = false;
 }
 
@@ -516,9 +505,8 @@ static void join(struct swarm *s, struct kith_rng *r)
 		cluster_join(s->cluster, i, other_than(s, r, i));
 }
 
-static void honest(struct swarm *s, uint32_t i, uint32_t unused)
+static void honest(struct swarm *s, uint32_t i, uint32_t)
 {
-	(void)unused;
 	cluster_insider(s->cluster, i, 0);
 }
 

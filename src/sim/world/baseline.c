@@ -106,10 +106,9 @@ static void on_timeout(struct kith_node *n, struct kith_peer *p)
 		sign(n, p, KITH_PATH_DIRECT | KITH_PLAIN_CONFIRM);
 }
 
-static bool wants(const struct kith_node *n, const struct kith_peer *by, const struct kith_peer *target,
+static bool wants(const struct kith_node *n, const struct kith_peer *, const struct kith_peer *target,
 		  const struct kith_suspicion *s)
 {
-	(void)by;
 	if (n->own->is_over || !kith_peer_is_up(target))
 		return false;
 	return target->is_self || (s->path & KITH_PLAIN_CONFIRM) || counts(n, target);
@@ -156,11 +155,8 @@ static void round_failed(struct kith_node *n, const struct kith_round *r)
 }
 
 /* An ack clears no suspicion; only a newer record does. */
-static void answered(struct kith_node *n, struct kith_peer *p, kith_us begun)
+static void answered(struct kith_node *, struct kith_peer *, kith_us)
 {
-	(void)n;
-	(void)p;
-	(void)begun;
 }
 
 static void heard(struct kith_node *n, struct kith_peer *p)

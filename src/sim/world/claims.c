@@ -276,9 +276,8 @@ bool cluster_all_see_all(struct cluster *c)
 	return true;
 }
 
-static bool all_see_all(struct cluster *c, void *arg)
+static bool all_see_all(struct cluster *c, void *)
 {
-	(void)arg;
 	return cluster_all_see_all(c);
 }
 
@@ -305,9 +304,8 @@ bool cluster_have_equal_roots(struct cluster *c)
 	return true;
 }
 
-static bool equal_roots(struct cluster *c, void *arg)
+static bool equal_roots(struct cluster *c, void *)
 {
-	(void)arg;
 	return cluster_have_equal_roots(c);
 }
 

@@ -122,13 +122,12 @@ static void enqueue(struct cpu_task *t)
 	b->is_busy = true;
 }
 
-static void on_slice(void *ctx, void *what)
+static void on_slice(void *ctx, void *)
 {
 	struct cpu_budget *b = ctx;
 	struct cpu_task *t = b->first;
 	uint64_t used_ns;
 
-	(void)what;
 	b->is_busy = t != NULL;
 	if (t == NULL)
 		return;

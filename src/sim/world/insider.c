@@ -24,12 +24,11 @@ const char *insider_way_name(enum insider_way w)
 	return (unsigned)w < INSIDER_WAY_COUNT ? names[w] : "?";
 }
 
-static void on_act(void *ctx, void *unused)
+static void on_act(void *ctx, void *)
 {
 	struct cluster_node *n = ctx;
 	struct cluster *c = n->cluster;
 
-	(void)unused;
 	n->insider_acts = n->insider_ways != 0;
 	if (!n->insider_acts)
 		return;

@@ -46,9 +46,9 @@ static void print_run(struct cluster *c)
 	fflush(stderr);
 }
 
-static void on_abort(int number)
+/* With SA_RESETHAND, abort() ends the program when this returns. */
+static void on_abort(int)
 {
-	(void)number; /* SA_RESETHAND: abort() ends the program when this returns */
 	if (current != NULL)
 		print_run(current);
 }

@@ -39,10 +39,9 @@ static void write_catalog(struct kith_writer *w, const struct kith_consul_ask *a
 	kith_consul_write_catalog(w, datacenter_of(a), item->offer);
 }
 
-static void write_service(struct kith_writer *w, const struct kith_consul_ask *a,
+static void write_service(struct kith_writer *w, const struct kith_consul_ask *,
 			  const struct kith_consul_item *item)
 {
-	(void)a;
 	kith_consul_write_service(w, NULL, item->offer);
 }
 

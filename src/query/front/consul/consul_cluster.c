@@ -8,11 +8,10 @@
 
 enum { STATUS_OK = 200, STATUS_ERROR = 500, STATUS_TIMEOUT = 504 };
 
-static void begin_reply(struct kith_request *r, const char *error)
+static void begin_reply(struct kith_request *r, const char *)
 {
 	struct kith_http_call *c = kith_http_call_of(r);
 
-	(void)error;
 	kith_http_answer(c, 0, NULL);
 	kith_write_init(&r->w, &kith_form_msgpack, &c->body);
 }

@@ -249,9 +249,8 @@ static void write_headers(struct kith_http_call *c, uint64_t index)
 	kith_http_header(c, "Cache-Control", "no-store");
 }
 
-static void begin_reply(struct kith_request *r, const char *error)
+static void begin_reply(struct kith_request *r, const char *)
 {
-	(void)error;
 	kith_http_answer(kith_http_call_of(r), 0, KITH_HTTP_JSON);
 	kith_write_init(&r->w, &kith_form_json, &kith_http_call_of(r)->body);
 }

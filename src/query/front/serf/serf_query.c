@@ -142,11 +142,10 @@ void kith_serf_query(struct kith_request *r)
 
 /* --- list-keys --- */
 
-static void keys_begin(struct kith_request *r, struct kith_running_query *q)
+static void keys_begin(struct kith_request *r, struct kith_running_query *)
 {
 	static const struct kith_wait_kind until_end = {.step = NULL};
 
-	(void)q;
 	kith_wait(r, &until_end, KITH_NEVER);
 }
 
