@@ -66,13 +66,13 @@ struct kith_broadcast {
 /* Sends an event to all members, including this node, and describes it in *sent.
  * KITH_EINVAL: bad name. KITH_ETOOBIG. KITH_ERIGHT: the certificate lacks KITH_RIGHT_EVENT.
  * KITH_EFULL: over the rate limit. KITH_ESTATE: not started, or stopping. KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_node_user_event(struct kith_node *n, kith_us now,
+KITH_MUST_USE KITH_API int kith_node_user_event(struct kith_node *n, kith_us now,
 						const struct kith_content *content,
 						struct kith_broadcast *sent);
 
 /* Returns 1 and the first stored event with an index above `after`, or 0. The events of one origin
  * and epoch come in order. Events of a revoked origin are omitted. */
-KITH_API KITH_MUST_USE int kith_node_user_event_next(const struct kith_node *n, uint64_t after,
+KITH_MUST_USE KITH_API int kith_node_user_event_next(const struct kith_node *n, uint64_t after,
 						     struct kith_broadcast *event);
 
 /* Returns the number of events that wait to be forwarded. */
@@ -85,7 +85,7 @@ KITH_API uint32_t kith_node_user_events_unconfirmed(const struct kith_node *n);
 /* Checks the origin of an event or query that has waited since it was read. Returns 0, or
  * KITH_EREVOKED if no authority backs its certificate any more, or KITH_ENOTFOUND if the node
  * has neither the member nor its events. */
-KITH_API KITH_MUST_USE int kith_node_sender_check(const struct kith_node *n,
+KITH_MUST_USE KITH_API int kith_node_sender_check(const struct kith_node *n,
 						  const struct kith_mid *origin);
 
 struct kith_query {
@@ -116,16 +116,16 @@ struct kith_query_result {
 /* Starts a query and writes its token. It counts as open until its END is read. Errors as for
  * kith_node_user_event(), with KITH_RIGHT_QUERY; KITH_EINVAL also for a field out of range,
  * KITH_EFULL also for too many open queries. */
-KITH_API KITH_MUST_USE int kith_node_query(struct kith_node *n, kith_us now,
+KITH_MUST_USE KITH_API int kith_node_query(struct kith_node *n, kith_us now,
 					   const struct kith_query *query, uint32_t *token);
 
 /* Returns 1 and takes the query's next result, or 0 if there is none or the token is unknown. */
-KITH_API KITH_MUST_USE int kith_node_query_result_next(struct kith_node *n, uint32_t token,
+KITH_MUST_USE KITH_API int kith_node_query_result_next(struct kith_node *n, uint32_t token,
 						       struct kith_query_result *result);
 
 /* Returns 1 and the first unanswered incoming query with an index above `after`, or 0.
  * Until the first call, the node itself answers each query as empty after 0.1 s. */
-KITH_API KITH_MUST_USE int kith_node_query_next(const struct kith_node *n, uint64_t after,
+KITH_MUST_USE KITH_API int kith_node_query_next(const struct kith_node *n, uint64_t after,
 						struct kith_broadcast *query);
 
 /* Makes kith_node_query_next() also return KITH_QUERY_ADMITTED, whose sender may lack the right to
@@ -134,7 +134,7 @@ KITH_API void kith_node_query_admitted(struct kith_node *n);
 
 /* Answers the incoming query with this index. KITH_EINVAL: the outcome is ACK or END.
  * KITH_ETOOBIG. KITH_ENOTFOUND: unknown, or past its deadline. KITH_ESTATE: already answered. */
-KITH_API KITH_MUST_USE int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
+KITH_MUST_USE KITH_API int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
 						  const struct kith_query_result *answer);
 
 /* Returns a counter that rises whenever a user event, a query or a query's result has arrived.

@@ -99,7 +99,7 @@ struct kith_client_answer {
 
 /* A client of the kithd behind `socket`, which is copied; NULL: KITH_SOCKET in the environment, else this
  * user's own kithd, else the system's. Connects to nothing yet. KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_client_new(struct kith_client **c, const char *socket);
+KITH_MUST_USE KITH_API int kith_client_new(struct kith_client **c, const char *socket);
 /* Withdraws what it offers, and frees all. Sets *c to NULL; NULL inside is fine. */
 KITH_API void kith_client_free(struct kith_client **c);
 /* Why the last call failed, and what helps: a sentence for the log; "" if it did not. */
@@ -112,45 +112,45 @@ KITH_API const char *kith_client_change_name(enum kith_client_change change);
 
 /* The instances of a service that may be used, by name and host. In `name` * and ? stand for any text and
  * any character; NULL: all services. KITH_EUNREACHABLE, KITH_ETIMEOUT: no answer, and none is kept. */
-KITH_API KITH_MUST_USE int kith_client_services(struct kith_client *c, const char *name, int timeout_ms,
+KITH_MUST_USE KITH_API int kith_client_services(struct kith_client *c, const char *name, int timeout_ms,
 						const struct kith_client_answer **answer);
 /* Which instances a key belongs to, of those of this very name: the first one has it, the next ones would
  * have it without that, `count` in all (1 to 16). By weight, and the same on every host that sees the same
  * instances: advice, no lock. A failed probe alone moves no key. KITH_EINVAL: count; else as above. */
-KITH_API KITH_MUST_USE int kith_client_pick(struct kith_client *c, const char *name, const char *key,
+KITH_MUST_USE KITH_API int kith_client_pick(struct kith_client *c, const char *name, const char *key,
 					    unsigned count, int timeout_ms,
 					    const struct kith_client_answer **answer);
 /* All members but those that left. */
-KITH_API KITH_MUST_USE int kith_client_members(struct kith_client *c, int timeout_ms,
+KITH_MUST_USE KITH_API int kith_client_members(struct kith_client *c, int timeout_ms,
 					       const struct kith_client_answer **answer);
 
 /* Waits until the answer about these services, or with NULL about the members, may be another one than that
  * given last: 1, ask again; 0: not within the time. A kithd that restarts is waited for. KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms);
+KITH_MUST_USE KITH_API int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms);
 /* Returns 1 and the next change of a member, or 0 if there is none within wait_ms. The first events add
  * the current members. Reading the members may take timeout_ms more. KITH_EUNREACHABLE, KITH_ETIMEOUT: that
  * failed; nothing is lost, and the next call waits for kithd. KITH_EINVAL: the socket path is too long.
  * KITH_EREFUSED, KITH_EMALFORMED, KITH_ETOOBIG: no usable answer. KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,
+KITH_MUST_USE KITH_API int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,
 						  const struct kith_client_event **event);
 /* Returns the client's descriptor for poll(), epoll or an event library. The client owns it, and it stays
  * the same until kith_client_free(), even while kithd is down. It starts readable. Whenever it is readable,
  * call the wait function with a timeout of 0 for each query of interest. KITH_ENOMEM: the process has no
  * memory or descriptor left. */
-KITH_API KITH_MUST_USE int kith_client_descriptor(struct kith_client *c);
+KITH_MUST_USE KITH_API int kith_client_descriptor(struct kith_client *c);
 /* Returns the same descriptor, but not before the client has reached kithd once. Until then it returns the
  * error of a lookup, which poll() skips: try again after a moment. */
-KITH_API KITH_MUST_USE int kith_client_fd(struct kith_client *c, int timeout_ms);
+KITH_MUST_USE KITH_API int kith_client_fd(struct kith_client *c, int timeout_ms);
 
 /* Returns up to 1000 instances: those of the first entry of the failover list `name` (not NULL) that has
  * usable ones. Unless `entry` is NULL, it receives that entry's text, or "" if there is none; the text is
  * borrowed like the answer. KITH_ENOTFOUND: this host has no such list. KITH_EREFUSED: kithd is too old.
  * Other errors and the cache are those of kith_client_services(). */
-KITH_API KITH_MUST_USE int kith_client_failover(struct kith_client *c, const char *name, int timeout_ms,
+KITH_MUST_USE KITH_API int kith_client_failover(struct kith_client *c, const char *name, int timeout_ms,
 						const struct kith_client_answer **answer,
 						const char **entry);
 /* Like kith_client_wait(), for a failover list. A change of any member or service ends the wait. */
-KITH_API KITH_MUST_USE int kith_client_failover_wait(struct kith_client *c, const char *name,
+KITH_MUST_USE KITH_API int kith_client_failover_wait(struct kith_client *c, const char *name,
 						     int timeout_ms);
 /* Reports the outcome of one call to this host's circuit breaker for an instance from an answer. The answer
  * stays valid. KITH_EINVAL: the instance lacks name, id or node_id. KITH_ENOTFOUND: it is gone.
@@ -167,10 +167,10 @@ struct kith_client_view;
  * members. `filter` is NULL or an expression of kith-filter(7). The caller owns one reference.
  * KITH_EINVAL: the filter is invalid. KITH_ERIGHT, KITH_EREFUSED, KITH_EUNREACHABLE, KITH_ETIMEOUT,
  * KITH_EMALFORMED, KITH_ETOOBIG: kithd gave no answer, and there is no earlier one. KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
+KITH_MUST_USE KITH_API int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
 						int timeout_ms, struct kith_client_view **view);
 /* Like kith_client_wait(), for a query with a filter. */
-KITH_API KITH_MUST_USE int kith_client_wait_view(struct kith_client *c, const char *name,
+KITH_MUST_USE KITH_API int kith_client_wait_view(struct kith_client *c, const char *name,
 						 const char *filter, int timeout_ms);
 /* Adds a reference, and returns the view, which may be NULL. */
 KITH_API struct kith_client_view *kith_client_view_ref(struct kith_client_view *view);
@@ -183,7 +183,7 @@ KITH_API int kith_client_view_read(const struct kith_client_view *view, struct k
 KITH_API uint64_t kith_client_view_generation(const struct kith_client_view *view);
 /* Picks like kith_client_pick(), without a system call. Stores up to `count` (1 to 16) pointers into the
  * view in `picked`, and returns their number: 0 without instances. KITH_EINVAL: count. */
-KITH_API KITH_MUST_USE int kith_client_view_pick(const struct kith_client_view *view, const char *key,
+KITH_MUST_USE KITH_API int kith_client_view_pick(const struct kith_client_view *view, const char *key,
 						 unsigned count, const struct kith_client_service **picked);
 
 /* A thread that keeps one view current. A forked child cannot use its parent's (KITH_EINVAL). */
@@ -191,17 +191,17 @@ struct kith_client_follower;
 
 /* Starts a follower without waiting for kithd. The texts are copied, and may be NULL as for
  * kith_client_new() and kith_client_get_view(). KITH_ENOMEM: no memory, descriptor or thread is left. */
-KITH_API KITH_MUST_USE int kith_client_follower_start(struct kith_client_follower **follower,
+KITH_MUST_USE KITH_API int kith_client_follower_start(struct kith_client_follower **follower,
 						      const char *socket, const char *name,
 						      const char *filter);
 /* Sets *view to a new reference to the latest view; any thread may call it. It waits, and returns the
  * errors of kith_client_get_view(), only until the first view has arrived. */
-KITH_API KITH_MUST_USE int kith_client_follower_view(struct kith_client_follower *f, int timeout_ms,
+KITH_MUST_USE KITH_API int kith_client_follower_view(struct kith_client_follower *f, int timeout_ms,
 						     struct kith_client_view **view);
 /* Takes the latest view in the same way, and picks from it like kith_client_view_pick(), but ranks silent
  * instances and those that this follower's circuit breakers have ejected last. Returns the number of
  * pointers in `picked`, which are valid until the caller drops *view. An error sets *view to NULL. */
-KITH_API KITH_MUST_USE int kith_client_follower_pick(struct kith_client_follower *f, const char *key,
+KITH_MUST_USE KITH_API int kith_client_follower_pick(struct kith_client_follower *f, const char *key,
 						     unsigned count, int timeout_ms,
 						     struct kith_client_view **view,
 						     const struct kith_client_service **picked);
@@ -238,7 +238,7 @@ KITH_API bool kith_client_last_unstored(const struct kith_client *c);
  * - KITH_EREFUSED: the key belongs to another request, kithd cannot store it, or the host's state
  *   forbids the change.
  * - KITH_EUNREACHABLE, KITH_ETIMEOUT, KITH_ENOMEM, KITH_EMALFORMED: see kith_client_last_outcome(). */
-KITH_API KITH_MUST_USE int kith_client_drain(struct kith_client *c, const char *id, bool on,
+KITH_MUST_USE KITH_API int kith_client_drain(struct kith_client *c, const char *id, bool on,
 					     const char *reason, const char *key, int timeout_ms);
 
 /* Registers or updates a service until the client is freed or the program ends, also across restarts of
@@ -248,22 +248,22 @@ KITH_API KITH_MUST_USE int kith_client_drain(struct kith_client *c, const char *
  *   when that one drains itself or ends; kith_client_deregister() ends the wait.
  * - KITH_EUNREACHABLE, KITH_ETIMEOUT: the next call of any kind registers it again.
  * - KITH_EINVAL, KITH_ETOOBIG, KITH_EMALFORMED, KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_client_register(struct kith_client *c,
+KITH_MUST_USE KITH_API int kith_client_register(struct kith_client *c,
 						const struct kith_client_service *service, int timeout_ms);
 /* The same with a TTL check, which starts with service->health and turns critical after ttl_ms (at least
  * 100) without a heartbeat. */
-KITH_API KITH_MUST_USE int kith_client_register_ttl(struct kith_client *c,
+KITH_MUST_USE KITH_API int kith_client_register_ttl(struct kith_client *c,
 						    const struct kith_client_service *service, int ttl_ms,
 						    int timeout_ms);
 /* Reports the health of such a service, and restarts its TTL. `note` is NULL or has at most 4096 bytes.
  * KITH_ENOTFOUND: this client has no such service, or the service has no check. The other errors are those
  * of kith_client_register(), but a failed heartbeat is not repeated. */
-KITH_API KITH_MUST_USE int kith_client_heartbeat(struct kith_client *c, const char *id,
+KITH_MUST_USE KITH_API int kith_client_heartbeat(struct kith_client *c, const char *id,
 						 enum kith_service_health health, const char *note,
 						 int timeout_ms);
 /* Withdraws a service. KITH_ENOTFOUND: this client does not offer it. After KITH_EUNREACHABLE and
  * KITH_ETIMEOUT, the next call of any kind withdraws it again. */
-KITH_API KITH_MUST_USE int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms);
+KITH_MUST_USE KITH_API int kith_client_deregister(struct kith_client *c, const char *id, int timeout_ms);
 
 /* Sends a user event to the members that match `filter` (NULL: all). `key` is NULL or an idempotency key,
  * as for kith_client_drain(). All arguments are borrowed during the call. Errors:
@@ -271,7 +271,7 @@ KITH_API KITH_MUST_USE int kith_client_deregister(struct kith_client *c, const c
  * - KITH_ERIGHT: this user lacks access to the control socket, or this host may not send the event.
  * - KITH_ENOTFOUND: no member matches. KITH_EREFUSED: the rate limit is reached, or the key is in use.
  * - KITH_EUNREACHABLE, KITH_ETIMEOUT, KITH_ENOMEM, KITH_EMALFORMED: see kith_client_last_outcome(). */
-KITH_API KITH_MUST_USE int kith_client_send_event(struct kith_client *c, const char *name,
+KITH_MUST_USE KITH_API int kith_client_send_event(struct kith_client *c, const char *name,
 						  const void *payload, size_t payload_bytes,
 						  const char *filter, const char *key, int timeout_ms);
 

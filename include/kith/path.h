@@ -28,7 +28,7 @@ struct kith_port_ping {
  * pointer is NULL, or the port is KITH_PORT_NONE or unknown. KITH_ENOTFOUND: the member is unknown.
  * KITH_ESTATE: it is this node, or this node has not started or has left. KITH_EFULL: the path has no
  * budget for the ping now, or memory is short. */
-KITH_API KITH_MUST_USE int kith_node_port_ping(struct kith_node *n, kith_us now,
+KITH_MUST_USE KITH_API int kith_node_port_ping(struct kith_node *n, kith_us now,
 					       const struct kith_mid *mid, enum kith_port port,
 					       struct kith_port_ping *ping);
 

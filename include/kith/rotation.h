@@ -32,19 +32,19 @@ KITH_API void kith_node_rotation(const struct kith_node *n, struct kith_key_rota
 KITH_API void kith_node_rotation_stored(struct kith_node *n, kith_us now, uint64_t number);
 /* Gives the state back, after the snapshot and before kith_node_persisted(). KITH_EMALFORMED: it is
  * damaged or of another cluster. KITH_ESTATE, KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_node_rotation_restore(struct kith_node *n, struct kith_bytes state);
+KITH_MUST_USE KITH_API int kith_node_rotation_restore(struct kith_node *n, struct kith_bytes state);
 /* Returns the number that a member has confirmed, or 0. */
 KITH_API uint64_t kith_node_rotation_confirmed(const struct kith_node *n,
 					       const struct kith_mid *mid);
 /* Takes a signed announcement and its newest key. KITH_EMALFORMED; KITH_ECERT: its signer may not
  * rotate; KITH_EREPLAY: the node has a later one; KITH_EEXPIRED: it is dated far ahead; KITH_EKEY:
  * it does not follow from the node's keys; KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_node_rotation_announce(struct kith_node *n, kith_us now,
+KITH_MUST_USE KITH_API int kith_node_rotation_announce(struct kith_node *n, kith_us now,
 						       struct kith_bytes announcement,
 						       const uint8_t key[KITH_KEY_LEN]);
 /* Turns configured cluster keys into those that a node with this state uses. KITH_EMALFORMED,
  * KITH_EINVAL, KITH_ECRYPTO. */
-KITH_API KITH_MUST_USE int kith_rotation_apply(struct kith_bytes state, const char *cluster,
+KITH_MUST_USE KITH_API int kith_rotation_apply(struct kith_bytes state, const char *cluster,
 					       uint8_t keys[KITH_CLUSTER_KEYS_MAX][KITH_KEY_LEN],
 					       uint8_t *count);
 

@@ -23,16 +23,16 @@ struct kith_named_port {
 
 /* Encodes a member's tags or a service's meta. Each item is "KEY=VALUE" with a non-empty key. The
  * last value of a key counts. */
-KITH_API KITH_MUST_USE int kith_tags_encode(const char *const *pairs, uint8_t *out, size_t *len);
+KITH_MUST_USE KITH_API int kith_tags_encode(const char *const *pairs, uint8_t *out, size_t *len);
 /* Encodes a service's tags or addresses. */
-KITH_API KITH_MUST_USE int kith_texts_encode(const char *const *texts, uint8_t *out, size_t *len);
+KITH_MUST_USE KITH_API int kith_texts_encode(const char *const *texts, uint8_t *out, size_t *len);
 /* Encodes a service's named ports. */
-KITH_API KITH_MUST_USE int kith_ports_encode(const struct kith_named_port *ports, uint8_t *out,
+KITH_MUST_USE KITH_API int kith_ports_encode(const struct kith_named_port *ports, uint8_t *out,
 					     size_t *len);
 
 /* Copies the value of one key, with a NUL. `tags` must come from a node or kith_tags_encode().
  * KITH_ENOTFOUND: no such key. KITH_ETOOBIG: the value and its NUL exceed `size` bytes. */
-KITH_API KITH_MUST_USE int kith_tag_get(struct kith_bytes tags, const char *key, char *value,
+KITH_MUST_USE KITH_API int kith_tag_get(struct kith_bytes tags, const char *key, char *value,
 					size_t size);
 
 #ifdef __cplusplus

@@ -40,22 +40,22 @@ struct kith_certificate {
 
 /* Public key and member id of an identity seed. KITH_EINVAL, KITH_ECRYPTO. Either out-pointer may
  * be NULL. */
-KITH_API KITH_MUST_USE int kith_identity_public(const uint8_t seed[KITH_KEY_LEN],
+KITH_MUST_USE KITH_API int kith_identity_public(const uint8_t seed[KITH_KEY_LEN],
 						uint8_t public_key[KITH_KEY_LEN],
 						struct kith_mid *mid);
 /* Signs `c` (issuer is filled in) for `cluster` under the authority's seed. out_len: room in,
  * length out; KITH_CERTIFICATE_MAX always suffices. KITH_EINVAL: a field is out of its alphabet or
  * length, or there is no room. */
-KITH_API KITH_MUST_USE int kith_certificate_sign(struct kith_certificate *c,
+KITH_MUST_USE KITH_API int kith_certificate_sign(struct kith_certificate *c,
 						 const uint8_t authority_seed[KITH_KEY_LEN],
 						 const char *cluster, uint8_t *out,
 						 size_t *out_len);
 /* Reads a certificate without judging its signature. KITH_EMALFORMED. */
-KITH_API KITH_MUST_USE int kith_certificate_read(const uint8_t *bytes, size_t len,
+KITH_MUST_USE KITH_API int kith_certificate_read(const uint8_t *bytes, size_t len,
 						 struct kith_certificate *c);
 /* Reads it and judges its signature against `authority` (a public key); expiry is the caller's to
  * judge. KITH_EMALFORMED, KITH_ECERT. */
-KITH_API KITH_MUST_USE int kith_certificate_verify(const uint8_t *bytes, size_t len,
+KITH_MUST_USE KITH_API int kith_certificate_verify(const uint8_t *bytes, size_t len,
 						   const uint8_t authority[KITH_KEY_LEN],
 						   const char *cluster, struct kith_certificate *c);
 
@@ -63,13 +63,13 @@ KITH_API KITH_MUST_USE int kith_certificate_verify(const uint8_t *bytes, size_t 
  * It counts against certificates of this authority alone, and is held until `until` (unix seconds):
  * the end of the last certificate that was, or can have been, signed for it. KITH_EINVAL. */
 enum { KITH_REVOCATION_SIZE = 112 };
-KITH_API KITH_MUST_USE int kith_revocation_sign(const struct kith_mid *target, uint32_t until,
+KITH_MUST_USE KITH_API int kith_revocation_sign(const struct kith_mid *target, uint32_t until,
 						int64_t unix_ms,
 						const uint8_t authority_seed[KITH_KEY_LEN],
 						const char *cluster,
 						uint8_t out[KITH_REVOCATION_SIZE]);
 /* Whom a revocation names: a member, or an authority; its signature is not judged. KITH_EMALFORMED. */
-KITH_API KITH_MUST_USE int kith_revocation_read(const uint8_t *bytes, size_t len,
+KITH_MUST_USE KITH_API int kith_revocation_read(const uint8_t *bytes, size_t len,
 						struct kith_mid *target);
 
 /* What a key that an authority vouches for may do besides signing certificates. */
@@ -107,18 +107,18 @@ struct kith_vouching {
 
 /* Signs it under the voucher's seed. out_len: room in, length out; KITH_VOUCHING_MAX always suffices.
  * KITH_EINVAL: a field is out of its alphabet or length, or there is no room. */
-KITH_API KITH_MUST_USE int kith_vouching_sign(const struct kith_vouching *v, int64_t unix_ms,
+KITH_MUST_USE KITH_API int kith_vouching_sign(const struct kith_vouching *v, int64_t unix_ms,
 					      const uint8_t authority_seed[KITH_KEY_LEN],
 					      const char *cluster, uint8_t *out, size_t *out_len);
 /* Reads it without judging its signature; `by` (may be NULL): the voucher's id. KITH_EMALFORMED. */
-KITH_API KITH_MUST_USE int kith_vouching_read(const uint8_t *bytes, size_t len,
+KITH_MUST_USE KITH_API int kith_vouching_read(const uint8_t *bytes, size_t len,
 					      struct kith_vouching *v, uint8_t by[16]);
 
 /* A revocation of an authority: no certificate and no word of `key` counts any more. One thing may
  * remain, that it vouched for `heir`, a key as well; NULL: nothing. Signed by itself or by one that
  * vouched for it, held until `until`. *out_len: the length. KITH_EINVAL. */
 enum { KITH_RETIREMENT_SIZE = 128 };
-KITH_API KITH_MUST_USE int kith_retirement_sign(const uint8_t key[KITH_KEY_LEN],
+KITH_MUST_USE KITH_API int kith_retirement_sign(const uint8_t key[KITH_KEY_LEN],
 						const uint8_t heir[KITH_KEY_LEN], uint32_t until,
 						int64_t unix_ms,
 						const uint8_t authority_seed[KITH_KEY_LEN],
@@ -129,7 +129,7 @@ KITH_API KITH_MUST_USE int kith_retirement_sign(const uint8_t key[KITH_KEY_LEN],
 /* Takes a vouching and tells everybody. 0 also when it is known already. KITH_EMALFORMED; KITH_ECERT: its
  * voucher may not vouch here; KITH_EAUTH: not signed by it; KITH_EEXPIRED; KITH_EFULL: there are 128
  * keys, or 16 below one with a scope; KITH_ENOMEM. */
-KITH_API KITH_MUST_USE int kith_node_vouch(struct kith_node *n, kith_us now,
+KITH_MUST_USE KITH_API int kith_node_vouch(struct kith_node *n, kith_us now,
 					   struct kith_bytes vouching);
 
 /* An authority as a node sees it. */
@@ -145,7 +145,7 @@ struct kith_authority {
 };
 /* Walks them, vouchers first: start with *cursor = 0; 1 and *a, or 0 at the end. A key that two vouch
  * for comes twice. */
-KITH_API KITH_MUST_USE int kith_node_authorities(const struct kith_node *n, uint32_t *cursor,
+KITH_MUST_USE KITH_API int kith_node_authorities(const struct kith_node *n, uint32_t *cursor,
 						 struct kith_authority *a);
 
 /* Writes the delegations that lead from a configured authority to the issuer of the node's own
@@ -161,7 +161,7 @@ struct kith_revoked {
 	uint8_t by[16];         /* the authority that said so */
 	uint32_t until;         /* unix seconds */
 };
-KITH_API KITH_MUST_USE int kith_node_revocations(const struct kith_node *n, uint32_t *cursor,
+KITH_MUST_USE KITH_API int kith_node_revocations(const struct kith_node *n, uint32_t *cursor,
 						 struct kith_revoked *r);
 /* Returns a digest of the node's revocations and delegations; 0 if it has none. No event reports a new
  * one, so compare the digest after each input, and store kith_node_keep() soon when it differs. */

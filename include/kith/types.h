@@ -13,11 +13,17 @@
 extern "C" {
 #endif
 
-#if defined(__GNUC__)
+#if defined(__STDC_VERSION__) && __STDC_VERSION__ >= 202311L
+#define KITH_MUST_USE [[nodiscard]]
+#elif defined(__GNUC__)
 #define KITH_MUST_USE __attribute__((warn_unused_result))
-#define KITH_API __attribute__((visibility("default")))
 #else
 #define KITH_MUST_USE
+#endif
+
+#if defined(__GNUC__)
+#define KITH_API __attribute__((visibility("default")))
+#else
 #define KITH_API
 #endif
 

@@ -53,13 +53,13 @@ static inline bool kith_agent_is_inherited(const struct kith_agent *a)
 }
 
 /* loop.c. Starts all sources of a new node. Returns false with errno. */
-KITH_MUST_USE bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
+[[nodiscard]] bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
 					 const struct kith_advertise_inputs *inputs);
 /* Carries out one output of the node. */
 void kith_agent_output(struct kith_agent *a, const struct kith_out *out);
 
 /* transport.c. Returns false with errno. */
-KITH_MUST_USE bool kith_agent_transport_start(struct kith_agent *a);
+[[nodiscard]] bool kith_agent_transport_start(struct kith_agent *a);
 /* Sends the waiting datagrams, runs the timers of the streams, and returns the next deadline. */
 kith_us kith_agent_transport_tick(struct kith_agent *a);
 

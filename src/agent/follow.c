@@ -84,7 +84,7 @@ static int take_identity_file(struct kith_agent *a, struct kith_idfile *f, struc
 		return error;
 	kith_hubs_offer(&a->runtime.hubs, f);
 	/* Only a node that is leaving refuses it. */
-	(void)!kith_runtime_declare(a->node, kith_defaults_merge(a->choices, f->defaults));
+	(void)kith_runtime_declare(a->node, kith_defaults_merge(a->choices, f->defaults));
 	error = take_certificate(a, f, r);
 	if (error != 0)
 		a->follow.sums[KITH_RECEIPT_REFUSED] = kith_receipt_sum(f, KITH_RECEIPT_REFUSED);

@@ -22,7 +22,7 @@ void kith_pick_cache_set_period(struct kith_pick_cache *cache, kith_us period_us
  * Returns the text of an event if picks have changed for that reason, or NULL. */
 const char *kith_pick_cache_follow(struct kith_pick_cache *cache, kith_us now);
 /* As kith_agent_pick(), with valid arguments. A cache serves one node. */
-KITH_MUST_USE int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *node,
+[[nodiscard]] int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *node,
 				       const char *service, struct kith_bytes key,
 				       struct kith_service *picked, uint32_t most);
 

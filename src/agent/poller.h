@@ -21,13 +21,13 @@ struct kith_poll_source {
 };
 
 /* The functions that return bool return false with errno. */
-KITH_MUST_USE bool kith_poller_open(struct kith_poller *p);
+[[nodiscard]] bool kith_poller_open(struct kith_poller *p);
 void kith_poller_close(struct kith_poller *p);
 /* Adds or changes a source; events of 0 remove it. */
 bool kith_poller_watch(struct kith_poller *p, struct kith_poll_source *source, uint32_t events);
 /* Makes p->fd readable from this time of kith_clock_now() on; 0 means now. */
 void kith_poller_wake_at(struct kith_poller *p, kith_us at);
 /* Waits once, and calls the sources that are ready. */
-KITH_MUST_USE bool kith_poller_run(struct kith_poller *p, int timeout_ms);
+[[nodiscard]] bool kith_poller_run(struct kith_poller *p, int timeout_ms);
 
 #endif

@@ -16,9 +16,9 @@ struct kith_agent_services {
 };
 
 /* These two have the results of kith_node_service_put() and kith_node_service_drop(). */
-KITH_MUST_USE int kith_agent_services_put(struct kith_agent_services *s, struct kith_node *node,
+[[nodiscard]] int kith_agent_services_put(struct kith_agent_services *s, struct kith_node *node,
 					  kith_us now, const struct kith_service_def *def);
-KITH_MUST_USE int kith_agent_services_drop(struct kith_agent_services *s, struct kith_node *node,
+[[nodiscard]] int kith_agent_services_drop(struct kith_agent_services *s, struct kith_node *node,
 					   kith_us now, const char *id);
 /* Follows the sockets, and returns the next deadline. */
 kith_us kith_agent_services_tick(struct kith_agent_services *s, struct kith_node *node,

@@ -21,7 +21,7 @@ struct kith_agent_settings {
 };
 
 /* *s starts as zeros. Returns 0, or KITH_EINVAL or KITH_ETOOBIG with a message in r. */
-KITH_MUST_USE int kith_agent_settings_read(struct kith_agent_settings *s,
+[[nodiscard]] int kith_agent_settings_read(struct kith_agent_settings *s,
 					   const struct kith_agent_config *c,
 					   struct kith_report *r);
 

@@ -29,7 +29,7 @@ bool kith_addr_is_unspecified(const struct kith_addr *a);
 const char *kith_addr_print(const struct kith_addr *a, char *buf, size_t size);
 /* Literals only: "10.0.0.1", "10.0.0.1:1", "[::1]:1", "::1", "[::1]". Port 0 may be written.
  * KITH_EINVAL otherwise: also for a leading zero and for a scope ("fe80::1%eth0"). */
-KITH_MUST_USE int kith_addr_scan(const char *text, uint16_t default_port, struct kith_addr *a);
+[[nodiscard]] int kith_addr_scan(const char *text, uint16_t default_port, struct kith_addr *a);
 /* The same for a text without a NUL. Returns whether it is an IP literal. */
 bool kith_address_scan(struct kith_bytes host, struct kith_addr *out);
 

@@ -8,8 +8,8 @@
 #define KITH_DURATION_MAX_US (INT64_C(3650) * 86400 * KITH_SECOND)
 
 /* Rounds down. Returns KITH_EINVAL or KITH_ETOOBIG, and then leaves *us unchanged. */
-KITH_MUST_USE int kith_duration_scan(struct kith_bytes text, kith_us *us);
+[[nodiscard]] int kith_duration_scan(struct kith_bytes text, kith_us *us);
 /* For commands and settings. Returns false unless the duration is whole milliseconds. */
-KITH_MUST_USE bool kith_duration_parse(const char *text, int64_t *ms);
+[[nodiscard]] bool kith_duration_parse(const char *text, int64_t *ms);
 
 #endif

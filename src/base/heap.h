@@ -25,7 +25,7 @@ struct kith_heap {
 void kith_heap_init(struct kith_heap *h, const struct kith_alloc *alloc);
 void kith_heap_fini(struct kith_heap *h);
 /* Makes room for `count` nodes in all, so that kith_heap_set() can not fail; false: no memory. */
-KITH_MUST_USE bool kith_heap_reserve(struct kith_heap *h, uint32_t count);
+[[nodiscard]] bool kith_heap_reserve(struct kith_heap *h, uint32_t count);
 /* Sets or moves a node. Room must have been reserved. */
 void kith_heap_set(struct kith_heap *h, struct kith_heap_node *n, kith_us at);
 /* Removes it if it is in. */

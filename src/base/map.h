@@ -39,9 +39,9 @@ uint32_t kith_map_get(const struct kith_map *m, uint64_t key);
 void kith_map_expect(const struct kith_map *m, uint64_t key);
 /* Makes room for so many more keys, so that putting them can not fail; false: no memory, or more than
  * there are slots. */
-KITH_MUST_USE bool kith_map_reserve(struct kith_map *m, uint32_t more);
+[[nodiscard]] bool kith_map_reserve(struct kith_map *m, uint32_t more);
 /* Inserts or overwrites; slot < KITH_MAP_SLOTS. False: no memory, nothing changed. */
-KITH_MUST_USE bool kith_map_put(struct kith_map *m, uint64_t key, uint32_t slot);
+[[nodiscard]] bool kith_map_put(struct kith_map *m, uint64_t key, uint32_t slot);
 /* Removes it if it is there (backward-shift deletion: no tombstones). */
 void kith_map_drop(struct kith_map *m, uint64_t key);
 

@@ -18,7 +18,7 @@ void *kith_mem_bytes(const struct kith_alloc *a, size_t len);
 void kith_mem_free(const struct kith_alloc *a, void *p);
 /* Grows *array (items of `size`) to at least `need`, by a third of *room or more; false when out of
  * memory, then nothing changed. New items are zeroed. */
-KITH_MUST_USE bool kith_mem_grow(const struct kith_alloc *a, void **array, uint32_t *room,
+[[nodiscard]] bool kith_mem_grow(const struct kith_alloc *a, void **array, uint32_t *room,
 				 uint32_t need, size_t size);
 
 /* These bytes are read soon: they come into the cache while something else is done. Any pointer will do. */

@@ -12,7 +12,7 @@ struct kith_subnet {
 };
 
 /* Parses "10.0.0.0/8" or "fd00::/8". Returns false if a bit beyond the prefix is set. */
-KITH_MUST_USE bool kith_subnet_read(struct kith_subnet *n, const char *text);
+[[nodiscard]] bool kith_subnet_read(struct kith_subnet *n, const char *text);
 bool kith_subnet_has(const struct kith_subnet *n, const struct kith_addr *a);
 /* Returns the length of the common prefix of two addresses: 128 if they are equal. */
 unsigned kith_subnet_common_bits(const uint8_t a[16], const uint8_t b[16]);

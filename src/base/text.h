@@ -29,7 +29,7 @@ void kith_text_seconds(struct kith_text *t, kith_us us);
 /* Lower-case hex; out has 2 * len + 1 bytes. Reading accepts both cases and wants exactly `len`
  * bytes: KITH_EMALFORMED. */
 void kith_hex_write(const void *p, size_t len, char *out);
-KITH_MUST_USE int kith_hex_read(const char *text, uint8_t *out, size_t len);
+[[nodiscard]] int kith_hex_read(const char *text, uint8_t *out, size_t len);
 /* Standard base64 with padding; out has room for 4 * ((len + 2) / 3) + 1. files/base64.h reads it. */
 void kith_base64_write(const void *p, size_t len, char *out);
 

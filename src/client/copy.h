@@ -30,9 +30,9 @@ struct kith_copy {
 };
 
 /* Takes over the row. Returns false if it is NULL, or without memory. */
-KITH_MUST_USE bool kith_rows_add(struct kith_rows *rows, struct kith_row *row);
+[[nodiscard]] bool kith_rows_add(struct kith_rows *rows, struct kith_row *row);
 /* Adds the changes of one batch of kith.watch. Returns false without memory. */
-KITH_MUST_USE bool kith_rows_add_batch(struct kith_rows *rows, struct kith_value batch,
+[[nodiscard]] bool kith_rows_add_batch(struct kith_rows *rows, struct kith_value batch,
 				       bool is_members);
 void kith_rows_free(struct kith_rows *rows);
 

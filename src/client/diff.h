@@ -24,7 +24,7 @@ struct kith_member_diff {
 };
 
 /* Moves on to the next list. All earlier events must have been read. Returns false without memory. */
-KITH_MUST_USE bool kith_member_diff_advance(struct kith_member_diff *d, struct kith_copy *members);
+[[nodiscard]] bool kith_member_diff_advance(struct kith_member_diff *d, struct kith_copy *members);
 /* Returns the next difference, or NULL. */
 const struct kith_client_event *kith_member_diff_next(struct kith_member_diff *d);
 void kith_member_diff_free(struct kith_member_diff *d);

@@ -51,9 +51,9 @@ const char *kith_default_socket_find(struct kith_default_socket *s);
 /* Connects and shakes hands. KITH_EINVAL: the path is longer than a socket's can be; KITH_EUNREACHABLE;
  * KITH_ETIMEOUT; KITH_EMALFORMED, KITH_ETOOBIG: no answer that we understand; KITH_EREFUSED. Close it in
  * any case. */
-KITH_MUST_USE int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadline_ms);
+[[nodiscard]] int kith_exchange_open(struct kith_exchange *x, const char *path, int64_t deadline_ms);
 /* Its first half: receive the answer to the handshake next. It waits only for a full accept queue. */
-KITH_MUST_USE int kith_exchange_begin(struct kith_exchange *x, const char *path, int64_t deadline_ms);
+[[nodiscard]] int kith_exchange_begin(struct kith_exchange *x, const char *path, int64_t deadline_ms);
 void kith_exchange_close(struct kith_exchange *x);
 /* Returns 0 unless `fd` is a socket. */
 uint64_t kith_socket_inode(int fd);
@@ -64,14 +64,14 @@ void kith_request_begin(struct kith_writer *w, struct kith_buf *body);
  * KITH_EINVAL: the request is longer than kithd takes; nothing was sent. After KITH_EREFUSED `error` has
  * kithd's words, and *reply its details, if there are any. Errors else as above; after any other than
  * these two the connection is of no more use. */
-KITH_MUST_USE int kith_exchange_call(struct kith_exchange *x, const char *command,
+[[nodiscard]] int kith_exchange_call(struct kith_exchange *x, const char *command,
 				     const struct kith_buf *body, struct kith_reply *reply,
 				     int64_t deadline_ms);
 /* The two halves of a call. The second one may be tried again after KITH_ETIMEOUT, with the same *reply:
  * it goes on where it was. A stream's records are received without a further request. */
-KITH_MUST_USE int kith_exchange_send(struct kith_exchange *x, const char *command,
+[[nodiscard]] int kith_exchange_send(struct kith_exchange *x, const char *command,
 				     const struct kith_buf *body, int64_t deadline_ms);
-KITH_MUST_USE int kith_exchange_receive(struct kith_exchange *x, struct kith_reply *reply,
+[[nodiscard]] int kith_exchange_receive(struct kith_exchange *x, struct kith_reply *reply,
 					int64_t deadline_ms);
 
 /* Milliseconds of a clock that is never set; it counts sleep where the system has such a one. */

@@ -9,7 +9,7 @@
 #include <kith/client.h>
 
 /* Sets the key for the connection's next change. Arguments and errors as for kith_exchange_call(). */
-KITH_MUST_USE int kith_exchange_set_key(struct kith_exchange *x, const char *key,
+[[nodiscard]] int kith_exchange_set_key(struct kith_exchange *x, const char *key,
 					struct kith_reply *reply, int64_t deadline_ms);
 /* Returns the outcome of a sent request from the result of kith_exchange_receive(). `reply` may be
  * NULL. */

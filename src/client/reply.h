@@ -28,7 +28,7 @@ void kith_reply_init(struct kith_reply *r);
 void kith_reply_fini(struct kith_reply *r);
 /* Feeds bytes. 1: the value is complete and *used of these bytes belong to it; 0: more are needed;
  * KITH_EMALFORMED, KITH_ETOOBIG, KITH_ENOMEM. */
-KITH_MUST_USE int kith_reply_feed(struct kith_reply *r, const uint8_t *p, size_t len,
+[[nodiscard]] int kith_reply_feed(struct kith_reply *r, const uint8_t *p, size_t len,
 				  size_t *used);
 
 /* What a map holds under `path`, a key or keys joined by dots. A missing field or one of another

@@ -77,7 +77,7 @@ void kith_topic_reported(struct kith_topics *topics, struct kith_topic *t);
 /* Makes the next lookup download the answer. */
 void kith_topic_expire(struct kith_topics *topics, struct kith_topic *t);
 /* Applies one batch of kith.watch. KITH_ENOMEM: changes were lost, so the connection must end. */
-KITH_MUST_USE int kith_topics_apply(struct kith_topics *topics, struct kith_value batch);
+[[nodiscard]] int kith_topics_apply(struct kith_topics *topics, struct kith_value batch);
 /* Forgets what a connection knew. The copies stay. */
 void kith_topics_disconnect(struct kith_topics *topics);
 void kith_topics_free(struct kith_topics *topics);

@@ -25,7 +25,7 @@ struct kith_wake {
 
 void kith_wake_init(struct kith_wake *w);
 /* Creates the descriptor unless it exists. Returns false and sets errno if that fails. */
-KITH_MUST_USE bool kith_wake_open(struct kith_wake *w);
+[[nodiscard]] bool kith_wake_open(struct kith_wake *w);
 /* Forgets the descriptors that a forked child has closed or replaced. */
 void kith_wake_verify(struct kith_wake *w);
 /* Gives a forked child a set of its own under the same number. */

@@ -21,7 +21,7 @@ struct kith_dev {
 };
 
 /* Makes the directory and what lies in it. 0, or an exit code with sentences in r. */
-KITH_MUST_USE int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args,
+[[nodiscard]] int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args,
 				   struct kith_report *r);
 /* Prints what to try next, once the node has stored its epoch: those commands fail until then. */
 void kith_dev_greet(struct kith_dev *v, const struct kith_daemon *d);

@@ -97,7 +97,7 @@ static void log_member(const struct kith_daemon *d, enum kith_log_id id, const s
 		const struct kith_diagnosis *cause = kith_diagnose(&d->app, &m);
 
 		*f++ = kith_f_text("why", cause->text);
-		(void)!kith_directory_update(d->app.host.directory); /* or the hint walks all members */
+		(void)kith_directory_update(d->app.host.directory); /* or the hint walks all members */
 		if (*kith_diagnosis_hint(&d->app, &m, cause, hint) != '\0')
 			*f++ = kith_f_text("cure", hint);
 	}

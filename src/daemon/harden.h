@@ -12,7 +12,7 @@ void kith_harden(void);
  * then his, as under the service, and a break-in is not root's. The directory of the control socket is
  * made before if it is missing. Nothing happens for other users, and where root owns it or it is not
  * there yet. 0, or an exit code. */
-KITH_MUST_USE int kith_harden_drop(const char *state, const char *socket, struct kith_report *r);
+[[nodiscard]] int kith_harden_drop(const char *state, const char *socket, struct kith_report *r);
 /* After that switch: if the report has a file that cannot be opened, adds the user and the cure. */
 void kith_harden_explain(const char *state, struct kith_report *r);
 

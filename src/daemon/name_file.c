@@ -113,6 +113,6 @@ enum kith_file_result kith_name_file_restore(struct kith_daemon *d, struct kith_
 		return result;
 	d->name_file.admitted_changes = d->directory.admitted.changes;
 	kith_node_query_admitted(d->host.node);
-	(void)!kith_directory_restore(&d->directory); /* without memory, the serials decide */
+	(void)kith_directory_restore(&d->directory); /* without memory, the serials decide */
 	return kith_stored_restore(d, &kind, r);
 }

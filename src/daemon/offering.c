@@ -252,7 +252,7 @@ static void set_aside(const char *path, const char *aside, bool is_absent)
 	struct kith_report r = {0};
 
 	if (is_absent) {
-		(void)!kith_file_write(aside, KITH_FILE_NEW, "", 0, &r);
+		(void)kith_file_write(aside, KITH_FILE_NEW, "", 0, &r);
 		kith_report_clear(&r);
 		return;
 	}
@@ -359,7 +359,7 @@ static void merge_tags(struct kith_daemon *d, struct kith_bytes configured)
 	if (!d->offering.has_dropped_tags)
 		return;
 	kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_offering_tags_dropped));
-	(void)!kith_node_tags(d->host.node, kith_clock_now(), configured);
+	(void)kith_node_tags(d->host.node, kith_clock_now(), configured);
 }
 
 void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
@@ -369,7 +369,7 @@ void kith_offering_tags(struct kith_daemon *d, struct kith_bytes configured)
 	kith_offers_configure_tags(d->offering.offers, configured);
 	merge_tags(d, configured);
 	if (kith_offers_boot_tags(d->offering.offers, &tags))
-		(void)!kith_node_tags(d->host.node, kith_clock_now(), tags);
+		(void)kith_node_tags(d->host.node, kith_clock_now(), tags);
 }
 
 static void restore_tags(struct kith_daemon *d)

@@ -42,12 +42,12 @@ void kith_stored_save(struct kith_daemon *d, struct kith_stored *f,
 		      const struct kith_stored_kind *kind);
 /* Reads the file if it exists, and logs any damage. Fails, with the reason in `why`, only if the
  * file cannot be read; kithd must not start then, or it would replace a file that may be sound. */
-KITH_MUST_USE enum kith_file_result kith_stored_restore(struct kith_daemon *d,
+[[nodiscard]] enum kith_file_result kith_stored_restore(struct kith_daemon *d,
 							const struct kith_stored_kind *kind,
 							struct kith_report *why);
 /* Ends a read: moves its findings to `why` and returns `result` if the file is unread. Otherwise
  * it logs them and returns KITH_FILE_OK. */
-KITH_MUST_USE enum kith_file_result kith_stored_end_read(struct kith_daemon *d,
+[[nodiscard]] enum kith_file_result kith_stored_end_read(struct kith_daemon *d,
 							 enum kith_file_result result,
 							 struct kith_report *found,
 							 struct kith_report *why);

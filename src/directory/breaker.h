@@ -26,7 +26,7 @@ const struct kith_breaker *kith_breakers_find(const struct kith_breakers *t,
 					      const struct kith_service *s);
 /* Records an outcome. Returns 1 if the state changed, 0 if not, KITH_ENOMEM, or KITH_EFULL if the
  * table is full and no breaker is closed. */
-KITH_MUST_USE int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc,
+[[nodiscard]] int kith_breakers_report(struct kith_breakers *t, const struct kith_alloc *alloc,
 				       kith_us now, const struct kith_service *s,
 				       enum kith_reported outcome);
 /* Looks at a new or changed record. If it shows a new run, the next kith_breakers_expire() closes

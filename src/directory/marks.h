@@ -36,7 +36,7 @@ enum { KITH_MARK_SKIPPED = 1, KITH_MARK_KEPT = 2 };
 typedef unsigned kith_marks_judge(const void *ctx, struct kith_ranked *item);
 
 /* Removes the marks of all items that have changed. Returns false without memory. */
-KITH_MUST_USE bool kith_marks_update(struct kith_directory *d, struct kith_marks *m,
+[[nodiscard]] bool kith_marks_update(struct kith_directory *d, struct kith_marks *m,
 				     struct kith_numbering *n, struct kith_ranked *set);
 /* Returns the first rank from `rank` on whose item is not skipped, or `end`. It judges the unmarked
  * items on its way. Update the marks first. */

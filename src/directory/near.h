@@ -24,7 +24,7 @@ struct kith_near {
 
 void kith_near_fini(struct kith_near *n, const struct kith_alloc *alloc);
 /* To be called after each kith_directory_update(). KITH_ENOMEM. */
-KITH_MUST_USE int kith_near_update(struct kith_near *n, const struct kith_directory *d, uint32_t unix_s);
+[[nodiscard]] int kith_near_update(struct kith_near *n, const struct kith_directory *d, uint32_t unix_s);
 /* The estimated round trip to a member of the directory, 0 to this host; or KITH_FAR_US. */
 uint32_t kith_near_rtt(const struct kith_near *n, const struct kith_directory *d,
 		       const struct kith_member *member);

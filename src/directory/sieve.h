@@ -72,7 +72,7 @@ uint32_t kith_sieve_member(const struct kith_sieve *s, uint32_t rank);
 /* Brings the tally (tally.h) of the kept offers up to date: the slot's, or `*own` without a slot.
  * Each content of any slot's tally has its own version. The key must serve no other kind of walk.
  * Returns false without memory; then discard the sieve. */
-KITH_MUST_USE bool kith_sieve_tally(const struct kith_sieve *s, struct kith_ranked **own);
+[[nodiscard]] bool kith_sieve_tally(const struct kith_sieve *s, struct kith_ranked **own);
 /* Frees the slot, because a lack of memory may have falsified the walk. */
 void kith_sieve_discard(struct kith_sieve *s);
 

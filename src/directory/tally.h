@@ -20,7 +20,7 @@ struct kith_tally_row {
 };
 
 /* Returns 1 if a name or tag is new, and otherwise 0. After KITH_ENOMEM, free the tally. */
-KITH_MUST_USE int kith_tally_add(struct kith_ranked **tally, const struct kith_alloc *alloc,
+[[nodiscard]] int kith_tally_add(struct kith_ranked **tally, const struct kith_alloc *alloc,
 				 const struct kith_service *s);
 /* Takes back an added instance. Returns whether a name or tag has gone. */
 bool kith_tally_remove(struct kith_ranked **tally, const struct kith_alloc *alloc,

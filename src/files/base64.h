@@ -7,8 +7,8 @@
 
 /* *len is the room, and then the length. Padding is required, and unused bits must be 0. Returns
  * KITH_EMALFORMED for any other text, or if the room is too small. */
-KITH_MUST_USE int kith_base64_read(const char *text, uint8_t *out, size_t *len);
+[[nodiscard]] int kith_base64_read(const char *text, uint8_t *out, size_t *len);
 /* Reads the text of kith_key_write(). Returns KITH_EKEY for another form or a wrong checksum. */
-KITH_MUST_USE int kith_key_read(const char *text, uint8_t key[KITH_KEY_LEN]);
+[[nodiscard]] int kith_key_read(const char *text, uint8_t key[KITH_KEY_LEN]);
 
 #endif

@@ -36,44 +36,44 @@ enum { KITH_FILE_SIZE_MAX = 64 * 1024 }; /* larger ones are not ours */
 
 /* Reads all of it into malloc'd memory: *data is NUL-terminated beyond *len; free it with
  * kith_file_free(), which wipes it. Both written on success only. */
-KITH_MUST_USE enum kith_file_result kith_file_read(const char *path, unsigned flags, char **data,
+[[nodiscard]] enum kith_file_result kith_file_read(const char *path, unsigned flags, char **data,
 						   size_t *len, struct kith_report *r);
 void kith_file_free(char **data, size_t len);
 /* The same of up to max bytes and without a secret: free() it. */
-KITH_MUST_USE enum kith_file_result kith_file_read_long(const char *path, size_t max, char **data,
+[[nodiscard]] enum kith_file_result kith_file_read_long(const char *path, size_t max, char **data,
 							size_t *len, struct kith_report *r);
 /* Writes it durably with mode 0600. The directory must exist. After KITH_FILE_OS, the new content
  * may be in place without being durable. */
-KITH_MUST_USE enum kith_file_result kith_file_write(const char *path, unsigned flags,
+[[nodiscard]] enum kith_file_result kith_file_write(const char *path, unsigned flags,
 						    const void *data, size_t len,
 						    struct kith_report *r);
 /* kith_file_write() with this group and mode 0640, or with mode 0600 if the file cannot have the group. */
-KITH_MUST_USE enum kith_file_result kith_file_write_for_group(const char *path, unsigned flags,
+[[nodiscard]] enum kith_file_result kith_file_write_for_group(const char *path, unsigned flags,
 							      gid_t group, const void *data,
 							      size_t len, struct kith_report *r);
 /* Returns whether the open file is a regular one that every user may read or write. */
 bool kith_file_is_public(int fd);
 /* Leaves such a file to its owner alone. Returns false if it stays public, as on FAT. */
-KITH_MUST_USE bool kith_file_make_private(int fd);
+[[nodiscard]] bool kith_file_make_private(int fd);
 /* Writes durably into the blocks that the file has, which needs no free space unless the file system
  * insists on copying them. A failure or a power cut can tear the file, so the caller needs a second
  * copy. */
-KITH_MUST_USE enum kith_file_result kith_file_overwrite(const char *path, const void *data, size_t len,
+[[nodiscard]] enum kith_file_result kith_file_overwrite(const char *path, const void *data, size_t len,
 							struct kith_report *r);
 /* Removes the file durably. An absent file is a success. */
-KITH_MUST_USE enum kith_file_result kith_file_remove(const char *path, struct kith_report *r);
+[[nodiscard]] enum kith_file_result kith_file_remove(const char *path, struct kith_report *r);
 /* Adds to the end of a file that is there, durably. On failure it is as before, unless the system
  * refuses that, too. */
-KITH_MUST_USE enum kith_file_result kith_file_append(const char *path, const void *data, size_t len,
+[[nodiscard]] enum kith_file_result kith_file_append(const char *path, const void *data, size_t len,
 						     struct kith_report *r);
 /* kith_file_append() for a file that the caller has opened and locked.
  * SMB refuses access to a locked file through any other descriptor; see flock(2). */
-KITH_MUST_USE enum kith_file_result kith_file_append_fd(const char *path, int fd, const void *data,
+[[nodiscard]] enum kith_file_result kith_file_append_fd(const char *path, int fd, const void *data,
 							size_t len, struct kith_report *r);
 /* Makes the creation, renaming or removal of `path` durable. Returns 0 or errno. */
-KITH_MUST_USE int kith_file_sync_parent(const char *path);
+[[nodiscard]] int kith_file_sync_parent(const char *path);
 /* Creates a directory durably with this mode; an existing one stays as it is. Returns 0 or errno. */
-KITH_MUST_USE int kith_file_make_directory(const char *path, mode_t mode);
+[[nodiscard]] int kith_file_make_directory(const char *path, mode_t mode);
 /* Makes the directories above `path` that are missing, with mode 0755. 0 or errno. */
 int kith_file_make_parents(const char *path);
 /* Returns true if a read ended without showing what the file holds. The file may be sound, so the

@@ -17,11 +17,11 @@
 /* The higher of the two that are whole and belong to `mid`. One unreadable file adds a line to r
  * and is not an error. KITH_FILE_ABSENT: neither exists. KITH_FILE_BAD: neither is whole, or they
  * belong to another identity; the report names the cure. */
-KITH_MUST_USE enum kith_file_result kith_epoch_read(const char *dir, const struct kith_mid *mid,
+[[nodiscard]] enum kith_file_result kith_epoch_read(const char *dir, const struct kith_mid *mid,
 						    uint32_t *epoch, struct kith_report *r);
 /* Both files. After a failure (KITH_FILE_FULL, ...) at least one whole file with the old or the new
  * epoch is left. */
-KITH_MUST_USE enum kith_file_result kith_epoch_write(const char *dir, const struct kith_mid *mid,
+[[nodiscard]] enum kith_file_result kith_epoch_write(const char *dir, const struct kith_mid *mid,
 						     uint32_t epoch, struct kith_report *r);
 
 #endif

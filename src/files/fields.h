@@ -30,7 +30,7 @@ struct kith_field {
 	offsetof(type, members), sizeof(((type *)0)->members[0]), offsetof(type, count)
 
 /* `version` is known without being in the table. *out is zero before; KITH_FILE_BAD after any error. */
-KITH_MUST_USE enum kith_file_result kith_fields_parse(const char *file, const char *text,
+[[nodiscard]] enum kith_file_result kith_fields_parse(const char *file, const char *text,
 						      size_t len, const struct kith_field *fields,
 						      size_t count, void *out,
 						      struct kith_report *r);

@@ -29,16 +29,16 @@ struct kith_kept_batch {
 };
 
 /* false: no memory, or the entry is empty or longer than 65,535 bytes. */
-KITH_MUST_USE bool kith_kept_add(struct kith_kept_batch *b, struct kith_bytes entry);
+[[nodiscard]] bool kith_kept_add(struct kith_kept_batch *b, struct kith_bytes entry);
 /* Moves the entries of `more` to the end of b; false, and nothing is moved: no memory. */
-KITH_MUST_USE bool kith_kept_join(struct kith_kept_batch *b, struct kith_kept_batch *more);
+[[nodiscard]] bool kith_kept_join(struct kith_kept_batch *b, struct kith_kept_batch *more);
 void kith_kept_batch_free(struct kith_kept_batch *b);
 
 /* A file of these alone, or these behind what is there (KITH_FILE_ABSENT: there is no file). */
-KITH_MUST_USE enum kith_file_result kith_kept_write(const char *path, const char *first_line,
+[[nodiscard]] enum kith_file_result kith_kept_write(const char *path, const char *first_line,
 						    const struct kith_kept_batch *b,
 						    struct kith_report *r);
-KITH_MUST_USE enum kith_file_result kith_kept_append(const char *path,
+[[nodiscard]] enum kith_file_result kith_kept_append(const char *path,
 						     const struct kith_kept_batch *b,
 						     struct kith_report *r);
 
@@ -53,7 +53,7 @@ struct kith_kept_log {
 /* BAD: it is damaged, and the entries before the damage are here, none if it begins with another first
  * line; nothing may be appended to it.
  * ABSENT and the others: *log is empty. Free it in any case. */
-KITH_MUST_USE enum kith_file_result kith_kept_read(const char *path, const char *first_line,
+[[nodiscard]] enum kith_file_result kith_kept_read(const char *path, const char *first_line,
 						   struct kith_kept_log *log, struct kith_report *r);
 void kith_kept_log_free(struct kith_kept_log *log);
 

@@ -22,6 +22,6 @@ struct kith_seed_text {
 };
 
 /* KITH_EINVAL: neither, or a literal that cannot be dialled (unspecified, multicast, link-local). */
-KITH_MUST_USE int kith_seed_scan(const char *text, struct kith_seed_text *s);
+[[nodiscard]] int kith_seed_scan(const char *text, struct kith_seed_text *s);
 
 #endif

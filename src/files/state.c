@@ -165,7 +165,7 @@ void kith_state_mark_revoked(const struct kith_state *s, bool is_revoked)
 
 	kith_state_path(s, KITH_STATE_REVOKED, path);
 	if (is_revoked)
-		(void)!kith_file_write(path, 0, "", 0, &ignored);
+		(void)kith_file_write(path, 0, "", 0, &ignored);
 	else
 		(void)unlink(path);
 	kith_report_clear(&ignored);

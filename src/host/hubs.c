@@ -263,8 +263,8 @@ static bool drop_former(struct kith_hubs *h)
 void kith_hubs_offer(struct kith_hubs *h, const struct kith_idfile *id)
 {
 	if (id->hubs.len > 0)
-		(void)!kith_node_hubs_restore(h->node, kith_clock_now(),
-					      kith_hub_list_bytes(&id->hubs));
+		(void)kith_node_hubs_restore(h->node, kith_clock_now(),
+					     kith_hub_list_bytes(&id->hubs));
 }
 
 size_t kith_hubs_set(struct kith_hubs *h, const struct kith_idfile *id,

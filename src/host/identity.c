@@ -299,7 +299,7 @@ bool kith_identity_is_revoked(const struct kith_idfile *id, const struct kith_st
 	if (try_node(&node, id) != 0)
 		return false;
 	kith_node_self(node, &self);
-	(void)!kith_snapshot_restore(&snapshot, node, NULL, state, &ignored);
+	(void)kith_snapshot_restore(&snapshot, node, NULL, state, &ignored);
 	/* A timer applies revocations, and waits up to a minute for an heir. */
 	kith_node_tick(node, kith_clock_now() + 120 * KITH_SECOND);
 	while (kith_node_next(node, &out))

@@ -56,7 +56,7 @@ size_t kith_announcement_sign(struct kith_announcement *a, const struct kith_ide
 			      const struct kith_cid *cid, uint64_t unix_ms,
 			      uint8_t out[KITH_ANNOUNCEMENT_MAX]);
 /* Checks the layout and the signature, but not the signer's right. */
-KITH_MUST_USE bool kith_announcement_read(struct kith_announcement *a, const struct kith_cid *cid,
+[[nodiscard]] bool kith_announcement_read(struct kith_announcement *a, const struct kith_cid *cid,
 					  struct kith_bytes bytes);
 
 #endif

@@ -18,14 +18,14 @@ enum { KITH_CERTIFICATE_MIN = 62 + 2 + 1 + 1 + KITH_SIG_LEN };
 
 /* Layout only: alphabet and lengths of every field, nothing behind the signature.
  * KITH_EMALFORMED. */
-KITH_MUST_USE int kith_cert_read(const uint8_t *p, size_t len, struct kith_certificate *c);
+[[nodiscard]] int kith_cert_read(const uint8_t *p, size_t len, struct kith_certificate *c);
 /* The length of the certificate that `len` bytes begin with; all of them if none does. */
 size_t kith_cert_len(const uint8_t *p, size_t len);
 /* KITH_EINVAL: a field out of its alphabet or length; *len is room in, length out. */
-KITH_MUST_USE int kith_cert_sign(struct kith_certificate *c, const struct kith_identity *authority,
+[[nodiscard]] int kith_cert_sign(struct kith_certificate *c, const struct kith_identity *authority,
 				 const struct kith_cid *cid, uint8_t *out, size_t *len);
 /* The issuer field and the signature of an already read certificate: 0 or KITH_ECERT. */
-KITH_MUST_USE int kith_cert_verify(const uint8_t *p, size_t len,
+[[nodiscard]] int kith_cert_verify(const uint8_t *p, size_t len,
 				   const uint8_t authority_pk[KITH_KEY_LEN],
 				   const struct kith_cid *cid);
 

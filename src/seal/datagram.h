@@ -48,7 +48,7 @@ size_t kith_data_seal(struct kith_session *own, const struct kith_pair *pair,
 		      const uint8_t rsid[KITH_SID_LEN], const uint8_t *plain, size_t len,
 		      uint8_t *out);
 /* Opens; plain has len - 44 bytes. Does not look at the window. 0 or KITH_EAUTH. */
-KITH_MUST_USE int kith_data_open(const struct kith_pair *pair, const uint8_t *buf, size_t len,
+[[nodiscard]] int kith_data_open(const struct kith_pair *pair, const uint8_t *buf, size_t len,
 				 uint8_t *plain);
 
 struct kith_intro {
@@ -59,12 +59,12 @@ struct kith_intro {
 /* How long a DATA packet may ride in an INTRO with this certificate and record; 0 if none. */
 size_t kith_intro_room(size_t certificate_len, size_t record_len);
 /* out has KITH_DATAGRAM_MAX bytes. 0 or KITH_ETOOBIG. */
-KITH_MUST_USE int kith_intro_seal(const struct kith_gate *gate, const struct kith_session *own,
+[[nodiscard]] int kith_intro_seal(const struct kith_gate *gate, const struct kith_session *own,
 				  const struct kith_intro *in, uint8_t *out);
 /* buf is KITH_DATAGRAM_MAX bytes and of type INTRO. Tries each gate whose hint fits. `scratch` has
  * KITH_INTRO_SEALED_MAX bytes and backs the result; data points into buf.
  * 0, KITH_EKEY (no hint fits), KITH_EAUTH, KITH_EMALFORMED. */
-KITH_MUST_USE int kith_intro_open(const struct kith_gate *gates, size_t gate_count,
+[[nodiscard]] int kith_intro_open(const struct kith_gate *gates, size_t gate_count,
 				  const uint8_t *buf, uint8_t *scratch, struct kith_intro *out);
 
 #endif

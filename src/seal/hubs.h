@@ -7,10 +7,10 @@
 #include "seal/identity.h"
 
 /* `seeds` has one blank between two. Returns false if they or the number do not fit the layout. */
-KITH_MUST_USE bool kith_hub_list_sign(struct kith_hub_list *l, const struct kith_identity *signer,
+[[nodiscard]] bool kith_hub_list_sign(struct kith_hub_list *l, const struct kith_identity *signer,
 				      const struct kith_cid *cid, uint64_t number,
 				      const char *seeds);
 /* Checks the signature, but not the signer's right. */
-KITH_MUST_USE bool kith_hub_list_verify(const struct kith_hub_list *l, const struct kith_cid *cid);
+[[nodiscard]] bool kith_hub_list_verify(const struct kith_hub_list *l, const struct kith_cid *cid);
 
 #endif

@@ -31,7 +31,7 @@ struct kith_keyring {
 };
 
 /* Starts a ring without keys. Returns false for a malformed or forged announcement. */
-KITH_MUST_USE bool kith_keyring_init(struct kith_keyring *ring, const struct kith_cid *cid,
+[[nodiscard]] bool kith_keyring_init(struct kith_keyring *ring, const struct kith_cid *cid,
 				     struct kith_bytes announcement);
 /* Takes the missing keys from a sequence of keys, and ignores the others. */
 void kith_keyring_add(struct kith_keyring *ring, struct kith_bytes keys);
@@ -40,7 +40,7 @@ struct kith_bytes kith_keyring_keys(const struct kith_keyring *ring);
 /* Returns false, and changes nothing, if the list's first key is unknown or newer. */
 bool kith_keyring_apply(const struct kith_keyring *ring, struct kith_key_list *list);
 size_t kith_keyring_write(const struct kith_keyring *ring, uint8_t out[KITH_KEYRING_MAX]);
-KITH_MUST_USE bool kith_keyring_read(struct kith_keyring *ring, const struct kith_cid *cid,
+[[nodiscard]] bool kith_keyring_read(struct kith_keyring *ring, const struct kith_cid *cid,
 				     struct kith_bytes bytes);
 
 #endif

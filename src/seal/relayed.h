@@ -18,7 +18,7 @@ enum { KITH_RELAYED_SIV_LEN = 16 };
 void kith_relayed_seal(const struct kith_pair *pair, uint32_t seq, uint8_t *text, size_t len,
 		       uint8_t siv[KITH_RELAYED_SIV_LEN]);
 /* Decrypts the text in place. Returns false, and wipes the text, if the IV does not match. */
-KITH_MUST_USE bool kith_relayed_open(const struct kith_pair *pair, uint32_t seq, uint8_t *text,
+[[nodiscard]] bool kith_relayed_open(const struct kith_pair *pair, uint32_t seq, uint8_t *text,
 				     size_t len, const uint8_t siv[KITH_RELAYED_SIV_LEN]);
 
 #endif

@@ -35,7 +35,7 @@ struct kith_window {
 	uint64_t map[4]; /* bit i: last - i was seen */
 };
 /* Whether ctr is new: neither 0, nor >= 2^63, nor seen, nor too old. Changes nothing. */
-KITH_MUST_USE int kith_window_check(const struct kith_window *w, uint64_t ctr); /* 1 new, 0 not */
+[[nodiscard]] int kith_window_check(const struct kith_window *w, uint64_t ctr); /* 1 new, 0 not */
 /* Marks it; call after the packet opened. */
 void kith_window_commit(struct kith_window *w, uint64_t ctr);
 
@@ -46,7 +46,7 @@ struct kith_pair {
 };
 /* Derives the keys and starts the window: one X25519. 0, or KITH_EKEY for a peer key of small
  * order and for a peer that is ourselves. */
-KITH_MUST_USE int kith_pair_make(struct kith_pair *p, const struct kith_session *own,
+[[nodiscard]] int kith_pair_make(struct kith_pair *p, const struct kith_session *own,
 				 const struct kith_cid *cid, const struct kith_mid *own_mid,
 				 const struct kith_mid *peer_mid, const uint8_t peer_pk[32]);
 

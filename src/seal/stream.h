@@ -61,12 +61,12 @@ void kith_hs_start(struct kith_handshake *hs, const struct kith_cid *cid,
 		   const uint8_t siv_key[32], uint8_t m1[KITH_M1_LEN]);
 /* Responder: opens m1. KITH_EKEY (no gate opens it; one key in 256 has the hint of another),
  * KITH_EMALFORMED (it is none). The m1 nonce is bytes 4..27. */
-KITH_MUST_USE int kith_hs_m1(struct kith_handshake *hs, const struct kith_cid *cid,
+[[nodiscard]] int kith_hs_m1(struct kith_handshake *hs, const struct kith_cid *cid,
 			     const struct kith_gate *gates, size_t gate_count,
 			     const uint8_t m1[KITH_M1_LEN]);
 /* Responder: makes m2; out has KITH_M2_MIN + KITH_PROOF_MAX bytes; *len is its length. KITH_EKEY:
  * the initiator's ephemeral key is of small order. */
-KITH_MUST_USE int kith_hs_m2(struct kith_handshake *hs, struct kith_secret *secret,
+[[nodiscard]] int kith_hs_m2(struct kith_handshake *hs, struct kith_secret *secret,
 			     const struct kith_identity *own, struct kith_bytes certificate,
 			     uint8_t *out, size_t *len);
 /* Total length of the message that starts with `p`, once `have` bytes are there; 0 = not known
@@ -75,16 +75,16 @@ int kith_hs_m2_len(const uint8_t *p, size_t have);
 int kith_hs_m3_len(const uint8_t *p, size_t have);
 /* Initiator: opens m2 and shows the responder's certificate (borrowed from hs). KITH_EAUTH,
  * KITH_EKEY, KITH_EMALFORMED. */
-KITH_MUST_USE int kith_hs_m2_open(struct kith_handshake *hs, const uint8_t *m2, size_t len,
+[[nodiscard]] int kith_hs_m2_open(struct kith_handshake *hs, const uint8_t *m2, size_t len,
 				  struct kith_bytes *certificate);
 /* Initiator: after the certificate was judged, checks that its owner signed this exchange. */
-KITH_MUST_USE int kith_hs_m2_verify(struct kith_handshake *hs, const uint8_t peer_pk[KITH_KEY_LEN]);
+[[nodiscard]] int kith_hs_m2_verify(struct kith_handshake *hs, const uint8_t peer_pk[KITH_KEY_LEN]);
 /* Initiator: makes m3; out has KITH_M3_MIN + KITH_PROOF_MAX bytes. */
 void kith_hs_m3(struct kith_handshake *hs, const struct kith_identity *own,
 		struct kith_bytes certificate, uint8_t *out, size_t *len);
-KITH_MUST_USE int kith_hs_m3_open(struct kith_handshake *hs, const uint8_t *m3, size_t len,
+[[nodiscard]] int kith_hs_m3_open(struct kith_handshake *hs, const uint8_t *m3, size_t len,
 				  struct kith_bytes *certificate);
-KITH_MUST_USE int kith_hs_m3_verify(struct kith_handshake *hs, const uint8_t peer_pk[KITH_KEY_LEN]);
+[[nodiscard]] int kith_hs_m3_verify(struct kith_handshake *hs, const uint8_t peer_pk[KITH_KEY_LEN]);
 
 /* One direction each of crypto_secretstream_xchacha20poly1305. */
 struct kith_channel {
@@ -99,7 +99,7 @@ void kith_channel_init(struct kith_channel *ch, struct kith_handshake *hs, bool 
 		       uint8_t header[KITH_CHANNEL_HEADER_LEN]);
 /* The peer's header: 0 or KITH_EAUTH. There is one right header, since it is derived from the
  * direction's key: first 24 bytes of H(32,"kth.hdr",key). */
-KITH_MUST_USE int kith_channel_header(struct kith_channel *ch,
+[[nodiscard]] int kith_channel_header(struct kith_channel *ch,
 				      const uint8_t header[KITH_CHANNEL_HEADER_LEN]);
 /* Seals one frame; out has len + KITH_FRAME_OVERHEAD bytes, in all at most KITH_FRAME_MAX. Returns
  * the frame's length. `final` marks the last frame of this direction. */
@@ -107,10 +107,10 @@ size_t kith_channel_push(struct kith_channel *ch, const uint8_t *plain, size_t l
 			 uint8_t *out);
 /* Total length of the frame that starts with `p` (4 bytes at least); KITH_ETOOBIG, KITH_EMALFORMED
  * (shorter than the overhead). */
-KITH_MUST_USE int kith_channel_frame_len(const uint8_t *p, size_t *len);
+[[nodiscard]] int kith_channel_frame_len(const uint8_t *p, size_t *len);
 /* Opens one whole frame; plain has len - KITH_FRAME_OVERHEAD bytes. 0 or KITH_EAUTH, also for any
  * frame after the final one or after one that did not open: the stream is over then. */
-KITH_MUST_USE int kith_channel_pull(struct kith_channel *ch, const uint8_t *frame, size_t len,
+[[nodiscard]] int kith_channel_pull(struct kith_channel *ch, const uint8_t *frame, size_t len,
 				    uint8_t *plain, bool *final);
 
 #endif

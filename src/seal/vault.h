@@ -26,12 +26,12 @@ enum {
 };
 
 /* 0, or KITH_ENOMEM: there is not so much memory. passes and memory are in the bounds above. */
-KITH_MUST_USE int kith_vault_seal(const uint8_t key[KITH_KEY_LEN], const struct kith_cid *cid,
+[[nodiscard]] int kith_vault_seal(const uint8_t key[KITH_KEY_LEN], const struct kith_cid *cid,
 				  struct kith_bytes passphrase, const uint8_t salt[KITH_VAULT_SALT],
 				  uint8_t passes, uint8_t memory, uint8_t out[KITH_VAULT_LEN]);
 /* 0; KITH_EAUTH: another passphrase or cluster, or changed bytes; KITH_EMALFORMED: costs beyond the
  * bounds; KITH_ENOMEM. key is written on success only. */
-KITH_MUST_USE int kith_vault_open(const uint8_t vault[KITH_VAULT_LEN], const struct kith_cid *cid,
+[[nodiscard]] int kith_vault_open(const uint8_t vault[KITH_VAULT_LEN], const struct kith_cid *cid,
 				  struct kith_bytes passphrase, uint8_t key[KITH_KEY_LEN]);
 
 #endif

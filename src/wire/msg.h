@@ -107,10 +107,10 @@ struct kith_msg {
 /* Reads the next message of a plaintext. 1 and *m; 0 at the end; KITH_EMALFORMED. Messages of
  * unknown kind are skipped and counted in *unknown. More than KITH_MSG_ITEMS_MAX items are
  * malformed. *at starts at 0. */
-KITH_MUST_USE int kith_msg_next(struct kith_bytes plain, size_t *at, struct kith_msg *m,
+[[nodiscard]] int kith_msg_next(struct kith_bytes plain, size_t *at, struct kith_msg *m,
 				uint32_t *unknown);
 /* Appends a message to out[*len .. room); false and nothing written if it does not fit. */
-KITH_MUST_USE bool kith_msg_write(const struct kith_msg *m, uint8_t *out, size_t room,
+[[nodiscard]] bool kith_msg_write(const struct kith_msg *m, uint8_t *out, size_t room,
 				  size_t *len);
 /* Bytes it would take. */
 size_t kith_msg_len(const struct kith_msg *m);

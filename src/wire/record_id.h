@@ -29,10 +29,10 @@ struct kith_record_id {
 /* Returns the encoded length for a kind of record, or 0 if that kind has no id. */
 size_t kith_record_id_len(uint8_t kind);
 /* Returns false if the record is malformed or has no id. */
-KITH_MUST_USE bool kith_record_id_of(struct kith_bytes record, struct kith_record_id *id);
+[[nodiscard]] bool kith_record_id_of(struct kith_bytes record, struct kith_record_id *id);
 /* Writes kith_record_id_len(id->kind) bytes and returns that length. */
 size_t kith_record_id_write(const struct kith_record_id *id, uint8_t *out);
 /* Reads the id at *at, which starts at 0. Returns 1, 0 at the end, or KITH_EMALFORMED. */
-KITH_MUST_USE int kith_record_id_next(struct kith_bytes ids, size_t *at, struct kith_record_id *id);
+[[nodiscard]] int kith_record_id_next(struct kith_bytes ids, size_t *at, struct kith_record_id *id);
 
 #endif

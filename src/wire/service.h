@@ -49,18 +49,18 @@ struct kith_service_body {
 };
 
 /* KITH_EMALFORMED: a text or a value is out of its bounds or its form, or the health is unknown. */
-KITH_MUST_USE int kith_service_body_read(struct kith_bytes body, struct kith_service_body *s);
+[[nodiscard]] int kith_service_body_read(struct kith_bytes body, struct kith_service_body *s);
 /* Only finds the fields, for a body that has been read before. Returns false if it is truncated. */
-KITH_MUST_USE bool kith_service_body_split(struct kith_bytes body, struct kith_service_body *s);
+[[nodiscard]] bool kith_service_body_split(struct kith_bytes body, struct kith_service_body *s);
 /* *len is room in, length out. KITH_EINVAL: as above; KITH_ETOOBIG: no room. */
-KITH_MUST_USE int kith_service_body_write(const struct kith_service_body *s, uint8_t *out, size_t *len);
+[[nodiscard]] int kith_service_body_write(const struct kith_service_body *s, uint8_t *out, size_t *len);
 
 /* Whether the bytes are UTF-8 without control characters, so that they fit on a line. */
 bool kith_service_text_is_valid(struct kith_bytes text);
 /* The next text of an array of texts, the next pair of a map of text to number: *at = 0 to start; 1, or 0
  * at the end. The bytes are valid. */
-KITH_MUST_USE int kith_texts_next(struct kith_bytes texts, size_t *at, struct kith_bytes *text);
-KITH_MUST_USE int kith_ports_next(struct kith_bytes ports, size_t *at, struct kith_bytes *name,
+[[nodiscard]] int kith_texts_next(struct kith_bytes texts, size_t *at, struct kith_bytes *text);
+[[nodiscard]] int kith_ports_next(struct kith_bytes ports, size_t *at, struct kith_bytes *name,
 				  uint16_t *port);
 
 #endif

@@ -15,8 +15,8 @@
 
 /* v->until is the record's and left as it is. KITH_EMALFORMED: also a flag without a meaning here, since
  * it may forbid something, and a ticket that may do more. */
-KITH_MUST_USE int kith_vouching_body_read(struct kith_bytes body, struct kith_vouching *v);
+[[nodiscard]] int kith_vouching_body_read(struct kith_bytes body, struct kith_vouching *v);
 /* *len is room in, length out. KITH_EINVAL. */
-KITH_MUST_USE int kith_vouching_body_write(const struct kith_vouching *v, uint8_t *out, size_t *len);
+[[nodiscard]] int kith_vouching_body_write(const struct kith_vouching *v, uint8_t *out, size_t *len);
 
 #endif

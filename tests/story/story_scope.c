@@ -177,7 +177,7 @@ static void a_thief_harms_only_its_subtree(void **state)
 				continue;
 			usurped++;
 			assert_path_is_its_own(&t, who);
-			(void)!cluster_revoke_by(t.c, THIEF, who, stolen);
+			(void)cluster_revoke_by(t.c, THIEF, who, stolen);
 		}
 		cluster_run(t.c, 2 * S);
 		assert_all_show_all(t.c);

@@ -81,8 +81,8 @@ void churn_offer_weighted(struct churn_world *w, struct person *p, struct kith_s
 	assert_int_equal(kith_service_body_write(&body, bytes, &len), 0);
 	len = person_sign(&w->fix, p, KITH_RECORD_SERVICE, p->epoch, ++p->numbered,
 			  (struct kith_bytes){bytes, len}, record);
-	(void)!kith_store_record(w->fix.n, NULL, (struct kith_bytes){0},
-				 (struct kith_bytes){record, len}, KITH_STORE_BY_SYNC);
+	(void)kith_store_record(w->fix.n, NULL, (struct kith_bytes){0},
+				(struct kith_bytes){record, len}, KITH_STORE_BY_SYNC);
 	fix_collect(&w->fix);
 }
 

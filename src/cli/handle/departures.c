@@ -27,8 +27,8 @@ static struct kith_position read_version(struct kith_reply *event, struct kith_v
 		.sent_unix_ms = (int64_t)kith_reply_uint(version, "since_unix_ms", 0),
 	};
 
-	(void)!kith_hex_read(kith_reply_text(event, version, "id", ""), at.origin.b,
-			     sizeof(at.origin.b));
+	(void)kith_hex_read(kith_reply_text(event, version, "id", ""), at.origin.b,
+			    sizeof(at.origin.b));
 	return at;
 }
 

@@ -19,7 +19,7 @@ void kith_crash_report(struct kith_caller *k, const char *id, int status)
 	kith_write_key_text(&q.w, "id", id);
 	kith_write_key_u64(&q.w, "exit_status", (uint64_t)status);
 	kith_write_end(&q.w);
-	(void)!kith_exchange_send(&k->x, "kith.deregister", &q.buf,
-				  kith_now_ms() + k->cli->timeout_ms);
+	(void)kith_exchange_send(&k->x, "kith.deregister", &q.buf,
+				 kith_now_ms() + k->cli->timeout_ms);
 	kith_buf_fini(&q.buf);
 }

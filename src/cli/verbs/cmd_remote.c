@@ -55,7 +55,7 @@ static int answer(void *ctx, struct kith_bytes bytes, struct kith_buf *reply)
 		c.socket = kith_default_socket_init(&c.default_socket);
 	kith_reply_init(&request);
 	if (bytes.len > 0) /* a bad request names no step */
-		(void)!kith_reply_feed(&request, bytes.p, bytes.len, &used);
+		(void)kith_reply_feed(&request, bytes.p, bytes.len, &used);
 	step = kith_reply_text(&request, request.root, "step", "");
 	timeout_ms = kith_reply_uint(request.root, "timeout_ms", (uint64_t)c.timeout_ms);
 	c.timeout_ms = timeout_ms < INT32_MAX ? (int64_t)timeout_ms : INT32_MAX;

@@ -32,11 +32,11 @@ enum kith_exit kith_demo_prepare(struct kith_demo_cluster *d, struct kith_cli *c
 enum kith_exit kith_demo_start(struct kith_demo_cluster *d, struct kith_cli *c);
 /* Asks one, briefly and without recording a failure; `argument` is the name that some calls
  * take, else NULL. False: no answer. `r` is initialised here and to be finished. */
-KITH_MUST_USE bool kith_demo_ask(const struct kith_demo_cluster *d, struct kith_cli *c,
+[[nodiscard]] bool kith_demo_ask(const struct kith_demo_cluster *d, struct kith_cli *c,
 				 unsigned node, const char *command, const char *argument,
 				 struct kith_reply *r);
 /* Registers a service there, briefly. False: it was not taken. */
-KITH_MUST_USE bool kith_demo_register(const struct kith_demo_cluster *d, struct kith_cli *c, unsigned node,
+[[nodiscard]] bool kith_demo_register(const struct kith_demo_cluster *d, struct kith_cli *c, unsigned node,
 				      const char *name, uint16_t port);
 /* Ends those that run: TERM, and KILL to who has not ended within 5 s. */
 void kith_demo_end(struct kith_demo_cluster *d);

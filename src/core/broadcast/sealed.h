@@ -21,7 +21,7 @@ struct kith_sealed_storage {
 void kith_sealed_make(struct kith_envelope *e, const struct kith_pair *pair,
 		      struct kith_sealed_storage *storage);
 /* Replaces a sealed envelope with its content. KITH_EAUTH: the keys differ. KITH_EMALFORMED. */
-KITH_MUST_USE int kith_sealed_open(struct kith_envelope *e, const struct kith_pair *pair,
+[[nodiscard]] int kith_sealed_open(struct kith_envelope *e, const struct kith_pair *pair,
 				   struct kith_sealed_storage *storage);
 
 #endif

@@ -39,7 +39,7 @@ struct kith_hints {
 	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_hints_init(struct kith_node *n);
+[[nodiscard]] bool kith_hints_init(struct kith_node *n);
 void kith_hints_fini(struct kith_node *n);
 /* Starts a batch, and discards the rest of the last one. */
 void kith_hints_begin(struct kith_node *n, kith_us trip_us);

@@ -31,7 +31,7 @@ struct kith_period {
 	uint32_t dead_at;         /* ring position after the failed member that was pinged last */
 };
 
-KITH_MUST_USE bool kith_period_init(struct kith_node *n);
+[[nodiscard]] bool kith_period_init(struct kith_node *n);
 void kith_period_fini(struct kith_node *n);
 /* Begins the periods; called once the own record is signed. */
 void kith_period_start(struct kith_node *n);

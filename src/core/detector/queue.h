@@ -83,7 +83,7 @@ struct kith_round_queue {
 	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_queue_init(struct kith_node *n);
+[[nodiscard]] bool kith_queue_init(struct kith_node *n);
 void kith_queue_fini(struct kith_node *n);
 /* Requests a round of p, which starts after this input if the budget allows. Returns false without
  * memory. */

@@ -29,7 +29,7 @@ struct kith_relays {
 	struct kith_relay table[KITH_RELAYS_MAX];
 };
 
-KITH_MUST_USE bool kith_relays_init(struct kith_node *n);
+[[nodiscard]] bool kith_relays_init(struct kith_node *n);
 void kith_relays_fini(struct kith_node *n);
 /* Sends ping `seq` to `target` through `helper`, and with it a back of that number, unless it is 0.
  * False: there are no keys or addresses for it. */

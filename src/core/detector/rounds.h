@@ -67,7 +67,7 @@ struct kith_probes {
 	kith_us nacked_at;	  /* a relay last reported a silent target; 0: never */
 };
 
-KITH_MUST_USE bool kith_probes_init(struct kith_node *n);
+[[nodiscard]] bool kith_probes_init(struct kith_node *n);
 void kith_probes_fini(struct kith_node *n);
 
 /* Returns whether a round of p runs that has exactly this kind. */

@@ -15,7 +15,7 @@
  * KITH_ESTATE: the member has a newer one, or we have not started; KITH_EFULL: it and the member's
  * record do not fit into one packet; KITH_ESCOPE: its issuer may not replace the member's certificate
  * (core/trust/replace.h); and as kith_trust_judge(). */
-KITH_MUST_USE int kith_renew(struct kith_node *n, struct kith_bytes certificate);
+[[nodiscard]] int kith_renew(struct kith_node *n, struct kith_bytes certificate);
 /* The host has stored the node's current certificate. */
 void kith_renew_stored(struct kith_node *n);
 /* Returns whether p has yet to confirm the certificate that this node holds for it. */

@@ -39,7 +39,7 @@ bool kith_store_lacks_suspicion(const struct kith_node *n, const struct kith_pee
 				const struct kith_peer *target, const struct kith_record_id *id);
 /* A word of an authority that the host was given; its kind is KITH_RECORD_VOUCH or KITH_RECORD_REVOKE.
  * Errors: see kith_node_revoke(). */
-KITH_MUST_USE int kith_store_given(struct kith_node *n, struct kith_bytes record, uint8_t kind,
+[[nodiscard]] int kith_store_given(struct kith_node *n, struct kith_bytes record, uint8_t kind,
 				   enum kith_store_way way);
 /* Takes the vouchings that come with a certificate, which alone remains. */
 struct kith_bytes kith_store_credential(struct kith_node *n, struct kith_bytes credential);

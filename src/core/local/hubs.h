@@ -25,7 +25,7 @@ struct kith_signed_hubs {
 };
 
 /* Errors as for kith_node_hubs_announce(). `is_stored`: the bytes come from this host's files. */
-KITH_MUST_USE int kith_hubs_take(struct kith_node *n, struct kith_bytes list, bool is_stored);
+[[nodiscard]] int kith_hubs_take(struct kith_node *n, struct kith_bytes list, bool is_stored);
 void kith_hubs_confirm(struct kith_node *n);
 /* Call it for each verified member record that the node stores. It signs nothing. */
 void kith_hubs_on_record(struct kith_node *n, const struct kith_member_body *body);

@@ -571,7 +571,7 @@ static void give_up_outer(struct kith_node *n, const struct kith_stream *s)
 {
 	set_outer(n, (struct kith_addr){0}, false);
 	if (s->purpose != KITH_STREAM_FOR_SEED && kith_join_is_seed_address(n, &s->addr))
-		(void)!kith_join_add(n, &s->addr, 1);
+		(void)kith_join_add(n, &s->addr, 1);
 }
 
 void kith_nat_on_end(struct kith_node *n, const struct kith_stream *s, enum kith_seed_result result)

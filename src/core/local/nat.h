@@ -64,7 +64,7 @@ struct kith_nat {
 	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_nat_init(struct kith_node *n, const struct kith_config *c);
+[[nodiscard]] bool kith_nat_init(struct kith_node *n, const struct kith_config *c);
 void kith_nat_fini(struct kith_node *n);
 /* Replaces the inner addresses, and signs a new record if it changes. */
 void kith_nat_set_inner(struct kith_node *n, const struct kith_addr *addrs, size_t count);

@@ -56,16 +56,16 @@ struct kith_local_services {
 	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_own_offers_init(struct kith_node *n);
+[[nodiscard]] bool kith_own_offers_init(struct kith_node *n);
 void kith_own_offers_fini(struct kith_node *n);
 /* Offers it, or changes what is said of it. The body is valid but for its key and `since`, which are
  * filled in. KITH_ETOOBIG, KITH_ERIGHT, KITH_EFULL, KITH_ENOMEM: see kith_node_service_put(). */
-KITH_MUST_USE int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *body);
+[[nodiscard]] int kith_own_offer_put(struct kith_node *n, const struct kith_service_body *body);
 /* Returns what kith_own_offer_put() would after *records other new records, and adds its own. */
-KITH_MUST_USE int kith_own_offer_check(const struct kith_node *n, const struct kith_service_body *body,
+[[nodiscard]] int kith_own_offer_check(const struct kith_node *n, const struct kith_service_body *body,
 				       uint32_t *records);
 /* KITH_ENOTFOUND, KITH_ENOMEM. */
-KITH_MUST_USE int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id);
+[[nodiscard]] int kith_own_offer_drop(struct kith_node *n, struct kith_bytes id);
 /* Signs what is due and may be signed: all that we offer, when our record is of another epoch than
  * before. */
 void kith_own_offers_sign(struct kith_node *n);

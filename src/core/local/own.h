@@ -29,16 +29,16 @@ enum kith_own_cause {
 	KITH_OWN_RESTART
 };
 
-KITH_MUST_USE int kith_own_init_identity(struct kith_node *n, const struct kith_config *c);
+[[nodiscard]] int kith_own_init_identity(struct kith_node *n, const struct kith_config *c);
 /* Prepares the first record and requests its epoch. The identity and the certificate are set. */
-KITH_MUST_USE int kith_own_init(struct kith_node *n, const struct kith_config *c);
+[[nodiscard]] int kith_own_init(struct kith_node *n, const struct kith_config *c);
 /* Updates what the next member record states about the local certificate. */
 void kith_own_note_certificate(struct kith_node *n);
 void kith_own_fini(struct kith_node *n);
 /* Asks the host to persist `epoch`; the rest follows in kith_own_persisted(). */
 void kith_own_epoch(struct kith_node *n, uint32_t epoch);
 /* Enters the stored epoch; the caller signs its first record. Returns false for a stale token. */
-KITH_MUST_USE bool kith_own_persisted(struct kith_node *n, uint64_t token);
+[[nodiscard]] bool kith_own_persisted(struct kith_node *n, uint64_t token);
 /* Signs and spreads a newer own record. Does nothing before the start or after the leave.
  * While a new epoch is being stored, it signs only a leave or a restart. */
 void kith_own_sign(struct kith_node *n, enum kith_own_cause cause);

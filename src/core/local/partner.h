@@ -53,7 +53,7 @@ struct kith_partners {
 	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_partners_init(struct kith_node *n);
+[[nodiscard]] bool kith_partners_init(struct kith_node *n);
 void kith_partners_fini(struct kith_node *n);
 /* No more of them: we leave. */
 void kith_partners_stop(struct kith_node *n);

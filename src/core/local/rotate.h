@@ -31,7 +31,7 @@ struct kith_rotation {
 	uint8_t deaf;               /* rounds in a row that TCP alone answered */
 };
 
-KITH_MUST_USE bool kith_rotate_init(struct kith_node *n);
+[[nodiscard]] bool kith_rotate_init(struct kith_node *n);
 void kith_rotate_fini(struct kith_node *n);
 /* A new session. The caller signs the record that tells it. */
 void kith_rotate(struct kith_node *n);
@@ -40,7 +40,7 @@ void kith_rotate_old(struct kith_node *n);
 /* When it has, or is to be looked at again: not all that started together end together. */
 kith_us kith_rotate_due(const struct kith_node *n);
 /* Our wall clock was set, by so much. True: there is a new session, and the caller signs. */
-KITH_MUST_USE bool kith_rotate_jumped(struct kith_node *n, int64_t by_ms);
+[[nodiscard]] bool kith_rotate_jumped(struct kith_node *n, int64_t by_ms);
 /* A round ended: by an answer to a datagram, or by a TCP handshake alone. */
 void kith_rotate_answered(struct kith_node *n);
 void kith_rotate_deaf(struct kith_node *n);
@@ -49,7 +49,7 @@ void kith_rotate_deaf(struct kith_node *n);
 bool kith_rotate_is_former(const struct kith_node *n, const uint8_t *rtag);
 /* The keys of the former session with p, for one packet: wipe them. KITH_EKEY, as kith_pair_make();
  * KITH_EFULL: too many were asked for. */
-KITH_MUST_USE int kith_rotate_pair(struct kith_node *n, const struct kith_peer *p,
+[[nodiscard]] int kith_rotate_pair(struct kith_node *n, const struct kith_peer *p,
 				   struct kith_pair *pair);
 
 #endif

@@ -36,7 +36,7 @@ struct kith_ring {
 
 void kith_ring_fini(struct kith_node *n);
 /* Room for one more; false: no memory. */
-KITH_MUST_USE bool kith_ring_reserve(struct kith_node *n);
+[[nodiscard]] bool kith_ring_reserve(struct kith_node *n);
 /* The peer enters, for which there is room, or leaves. They change the ring and its count alone, which
  * is searched by the leaves (core/members/root.h): they are counted right after. */
 void kith_ring_enter(struct kith_node *n, const struct kith_peer *p);

@@ -60,7 +60,7 @@ struct kith_zones {
 enum kith_where { KITH_ANYWHERE, KITH_NEAR, KITH_FAR };
 
 /* Makes room for one more zone. */
-KITH_MUST_USE bool kith_zones_reserve(struct kith_node *n);
+[[nodiscard]] bool kith_zones_reserve(struct kith_node *n);
 void kith_zones_fini(struct kith_node *n);
 /* Counts p into the zone that its certificate names, and out of the one it is in. Whatever changes
  * its certificate or its status does so between the two. If a new certificate names a zone for

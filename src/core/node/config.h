@@ -10,8 +10,8 @@
 
 /* Copies a program's configuration, which may end before the optional fields; those get their defaults.
  * KITH_EINVAL: it lacks a required field, or is larger than this library's. */
-KITH_MUST_USE int kith_config_complete(struct kith_config *out, const struct kith_config *given);
+[[nodiscard]] int kith_config_complete(struct kith_config *out, const struct kith_config *given);
 /* 0, or KITH_EINVAL for a field out of its range. */
-KITH_MUST_USE int kith_config_check(const struct kith_config *c);
+[[nodiscard]] int kith_config_check(const struct kith_config *c);
 
 #endif

@@ -51,6 +51,6 @@ struct kith_kept {
 };
 
 /* See kith_node_restore(). */
-KITH_MUST_USE int kith_kept_restore(struct kith_node *n, struct kith_bytes entry);
+[[nodiscard]] int kith_kept_restore(struct kith_node *n, struct kith_bytes entry);
 
 #endif

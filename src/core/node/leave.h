@@ -21,7 +21,7 @@ struct kith_leave {
 	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_leave_init(struct kith_node *n);
+[[nodiscard]] bool kith_leave_init(struct kith_node *n);
 void kith_leave_fini(struct kith_node *n);
 /* The own record already says so; now it is put to others. */
 void kith_leave_begin(struct kith_node *n);

@@ -122,7 +122,7 @@ void kith_catalogue_wake_at(struct kith_node *n, const struct kith_peer *owner, 
 /* A verified record that is news, and for which there is room, enters; `record` gets another reference.
  * Its place, borrowed until something of this owner changes; NULL: no memory.
  * Only a snapshot may supply a record of an earlier epoch, which enters as former. */
-KITH_MUST_USE struct kith_service_entry *kith_catalogue_add(struct kith_node *n,
+[[nodiscard]] struct kith_service_entry *kith_catalogue_add(struct kith_node *n,
 							    struct kith_peer *owner,
 							    struct kith_service_record *record);
 /* What another node of this process lists of an owner that is new here, without an event

@@ -32,10 +32,10 @@ struct kith_service_entries;
 void kith_part_key(const uint8_t key[KITH_SERVICE_KEY], uint8_t index, uint8_t out[KITH_SERVICE_KEY]);
 /* KITH_EINVAL: a field is out of its range; KITH_ETOOBIG: tags and meta are longer than
  * KITH_SERVICE_WORDS_MAX, or all else than one record. */
-KITH_MUST_USE int kith_parts_cut(const struct kith_service_body *whole, struct kith_fragments *out);
+[[nodiscard]] int kith_parts_cut(const struct kith_service_body *whole, struct kith_fragments *out);
 /* The whole of a service that was cut, from what its owner offers: a new reference; NULL: a part is missing
  * or of another time, or there is no memory. */
-KITH_MUST_USE struct kith_service_record *kith_parts_join(struct kith_node *n,
+[[nodiscard]] struct kith_service_record *kith_parts_join(struct kith_node *n,
 							  const struct kith_service_entries *all,
 							  const struct kith_service_record *cut);
 

@@ -32,7 +32,7 @@ struct kith_border {
 	bool is_asked; /* the last ping has no answer yet */
 };
 
-KITH_MUST_USE bool kith_border_init(struct kith_node *n);
+[[nodiscard]] bool kith_border_init(struct kith_node *n);
 void kith_border_fini(struct kith_node *n);
 /* Takes the view digest from a ping or an ack of a remote member. is_answer: it is the direct ack
  * of a local round. */

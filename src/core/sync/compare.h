@@ -24,7 +24,7 @@ struct kith_question_msg {
 };
 
 /* One more member to write of; false: no memory, or more than our table holds. */
-KITH_MUST_USE bool kith_compare_tell(struct kith_node *n, struct kith_told *t, const struct kith_peer *p);
+[[nodiscard]] bool kith_compare_tell(struct kith_node *n, struct kith_told *t, const struct kith_peer *p);
 /* Who is to be written of now; NULL: nobody any more. What the next ones signed, which lies all over the
  * memory, comes into the cache meanwhile. */
 const struct kith_peer *kith_compare_told(const struct kith_node *n, const struct kith_told *t);
@@ -32,17 +32,17 @@ const struct kith_peer *kith_compare_told(const struct kith_node *n, const struc
  * of somebody unknown is dropped, and nobody would tell it again. */
 void kith_compare_evidence_last(const struct kith_node *n, struct kith_told *todo);
 /* One more to ask for; beyond what our table holds it is noted in y->overflows. False: no memory. */
-KITH_MUST_USE bool kith_compare_need(struct kith_node *n, struct kith_sync *y,
+[[nodiscard]] bool kith_compare_need(struct kith_node *n, struct kith_sync *y,
 				     const struct kith_mid *mid);
 /* The first question: about all. False: no memory. */
-KITH_MUST_USE bool kith_compare_all(struct kith_node *n, struct kith_sync *y);
+[[nodiscard]] bool kith_compare_all(struct kith_node *n, struct kith_sync *y);
 /* The question about a range: its owners if they are few, else the digests of its parts. */
 void kith_compare_question(const struct kith_node *n, const struct kith_question *q,
 			   struct kith_question_msg *out);
 /* What the other asks of a range. False: malformed or out of order, or no memory. */
-KITH_MUST_USE bool kith_compare_parts(struct kith_node *n, struct kith_stream *s,
+[[nodiscard]] bool kith_compare_parts(struct kith_node *n, struct kith_stream *s,
 				      const struct kith_msg *m);
-KITH_MUST_USE bool kith_compare_list(struct kith_node *n, struct kith_stream *s,
+[[nodiscard]] bool kith_compare_list(struct kith_node *n, struct kith_stream *s,
 				     const struct kith_msg *m);
 
 #endif

@@ -41,7 +41,7 @@ struct kith_deferrals {
 uint32_t kith_defer_hello_flags(struct kith_node *n, const struct kith_stream *s);
 /* Defers or refuses the sync if the peer's `hello` calls for it. Returns false if that `hello` is
  * invalid, or without memory. */
-KITH_MUST_USE bool kith_defer_on_hello(struct kith_node *n, struct kith_stream *s);
+[[nodiscard]] bool kith_defer_on_hello(struct kith_node *n, struct kith_stream *s);
 /* Picks random live members of the caller's zone, and returns their number. */
 uint32_t kith_defer_referrals(struct kith_node *n, const struct kith_stream *s,
 			      struct kith_peer **out, uint32_t most);

@@ -34,6 +34,6 @@ void kith_stock_wanted(const struct kith_node *n, const struct kith_picks *want,
 /* The record of a pick, or NULL: it is gone. */
 const struct kith_fact *kith_stock_record(const struct kith_node *n, const struct kith_pick *pick);
 /* What the other has, or wants. False: malformed or out of order, or no memory. */
-KITH_MUST_USE bool kith_stock_compare(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m);
+[[nodiscard]] bool kith_stock_compare(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m);
 
 #endif

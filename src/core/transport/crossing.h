@@ -56,7 +56,7 @@ struct kith_crossing {
 	struct kith_timer timer;
 };
 
-KITH_MUST_USE bool kith_crossing_init(struct kith_node *n);
+[[nodiscard]] bool kith_crossing_init(struct kith_node *n);
 void kith_crossing_fini(struct kith_node *n);
 /* Queues messages that fit one datagram together. Without room or memory, it leaves them to the
  * repair. */

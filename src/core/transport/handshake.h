@@ -20,9 +20,9 @@ uint32_t kith_handshake_former_keys(const struct kith_node *n,
 /* Initiator: the connection is up. */
 void kith_handshake_begin(struct kith_node *n, struct kith_stream *s);
 /* Responder: m1 is here, later m3 of len bytes. Initiator: m2. False: the stream is gone. */
-KITH_MUST_USE bool kith_handshake_m1(struct kith_node *n, struct kith_stream *s);
-KITH_MUST_USE bool kith_handshake_m2(struct kith_node *n, struct kith_stream *s, size_t len);
-KITH_MUST_USE bool kith_handshake_m3(struct kith_node *n, struct kith_stream *s, size_t len);
+[[nodiscard]] bool kith_handshake_m1(struct kith_node *n, struct kith_stream *s);
+[[nodiscard]] bool kith_handshake_m2(struct kith_node *n, struct kith_stream *s, size_t len);
+[[nodiscard]] bool kith_handshake_m3(struct kith_node *n, struct kith_stream *s, size_t len);
 /* Counts, and ends the stream without a word. */
 void kith_handshake_refuse(struct kith_node *n, struct kith_stream *s,
 			   enum kith_seed_result result);

@@ -79,14 +79,14 @@ enum kith_belief {
 
 /* The fact of a certificate, read as *c already, that `issuer` signed; a new reference. KITH_ECERT,
  * KITH_ENOMEM. */
-KITH_MUST_USE int kith_fact_certificate(struct kith_node *n, struct kith_bytes raw,
+[[nodiscard]] int kith_fact_certificate(struct kith_node *n, struct kith_bytes raw,
 					const struct kith_certificate *c,
 					const uint8_t issuer[KITH_KEY_LEN],
 					enum kith_belief belief, struct kith_cert_fact **f);
 /* The fact of a record that `identity`, its owner's key, signed; a new reference. Of a member record
  * it is the head of a struct kith_member_fact, of a service's of a struct kith_service_record. KITH_EAUTH;
  * KITH_EMALFORMED: signed, but its body is none of its kind; KITH_ENOMEM. */
-KITH_MUST_USE int kith_fact_record(struct kith_node *n, struct kith_bytes raw,
+[[nodiscard]] int kith_fact_record(struct kith_node *n, struct kith_bytes raw,
 				   const struct kith_record_head *h,
 				   const uint8_t identity[KITH_KEY_LEN], enum kith_belief belief,
 				   struct kith_fact **f);
@@ -107,7 +107,7 @@ static inline struct kith_service_record *kith_service_record_of(struct kith_fac
 
 /* A service that was cut (core/services/parts.h) as one: a new reference to what nobody signed as such.
  * NULL: its values are malformed, or there is no memory. */
-KITH_MUST_USE struct kith_service_record *kith_fact_whole(struct kith_node *n,
+[[nodiscard]] struct kith_service_record *kith_fact_whole(struct kith_node *n,
 							  const struct kith_service_record *cut,
 							  const struct kith_service_body *whole);
 

@@ -30,7 +30,7 @@ struct kith_pool {
 };
 
 /* A pool with memory of its own, C's. `key` keys its index: any bits. KITH_ENOMEM. */
-KITH_MUST_USE int kith_pool_new(struct kith_pool **pool, const uint64_t key[2]);
+[[nodiscard]] int kith_pool_new(struct kith_pool **pool, const uint64_t key[2]);
 /* Frees it and sets *pool to NULL; all its nodes were freed before. NULL inside is fine. */
 void kith_pool_free(struct kith_pool **pool);
 

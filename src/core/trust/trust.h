@@ -46,10 +46,10 @@ struct kith_trust {
 };
 
 /* The configured authorities. False: no memory. */
-KITH_MUST_USE bool kith_trust_init(struct kith_node *n, const struct kith_config *c);
+[[nodiscard]] bool kith_trust_init(struct kith_node *n, const struct kith_config *c);
 void kith_trust_fini(struct kith_node *n);
 /* Room for all that may be vouched for. False: no memory. */
-KITH_MUST_USE bool kith_trust_reserve(struct kith_node *n);
+[[nodiscard]] bool kith_trust_reserve(struct kith_node *n);
 /* Makes the table anew of all words; there is room. */
 void kith_trust_renew(struct kith_node *n);
 /* This word entered the set; `replaces` one about the same. Returns whether a certificate may have
@@ -73,7 +73,7 @@ bool kith_trust_is_outside(const struct kith_node *n, const struct kith_authorit
 /* Reads and judges a certificate; costs one signature check unless that of `known` (may be NULL) are
  * the same bytes. A new reference; KITH_EMALFORMED, KITH_EEXPIRED, KITH_EREVOKED, KITH_ECERT,
  * KITH_ESCOPE, KITH_ENOMEM. */
-KITH_MUST_USE int kith_trust_judge(struct kith_node *n, struct kith_bytes certificate,
+[[nodiscard]] int kith_trust_judge(struct kith_node *n, struct kith_bytes certificate,
 				   struct kith_cert_fact *known, struct kith_cert_fact **c);
 /* Counts and tells that a certificate is dropped for this error, brought from there (NULL: by a member). */
 void kith_trust_drop(struct kith_node *n, int error, const struct kith_addr *from);
@@ -81,7 +81,7 @@ void kith_trust_drop(struct kith_node *n, int error, const struct kith_addr *fro
 const uint8_t *kith_trust_issuer(const struct kith_node *n, const struct kith_certificate *c);
 /* Whether one whose signature was checked counts today, whatever its time. 0, KITH_EREVOKED, KITH_ESCOPE,
  * KITH_ECERT. *cause (may be NULL): the last that was said against it, or against its authority. */
-KITH_MUST_USE int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c,
+[[nodiscard]] int kith_trust_stands(const struct kith_node *n, const struct kith_certificate *c,
 				    struct kith_cause *cause);
 /* Returns whether the authority `key` is the authority `id`, or above it on any path. */
 bool kith_trust_is_on_path(const struct kith_node *n, const uint8_t id[16], const uint8_t key[16]);

@@ -52,7 +52,7 @@ struct kith_words {
 void kith_words_init(struct kith_node *n);
 void kith_words_fini(struct kith_node *n);
 /* The key of a record that is a word. KITH_EMALFORMED. */
-KITH_MUST_USE int kith_word_read(struct kith_bytes record, const struct kith_record_head *h,
+[[nodiscard]] int kith_word_read(struct kith_bytes record, const struct kith_record_head *h,
 				 struct kith_word_key *key);
 /* Whether this record adds to the set: nothing is held for its key, or what ends earlier; of those that end
  * together an earlier vouching; of equals the one with lesser bytes. */

@@ -30,7 +30,7 @@ struct kith_args {
 };
 
 /* 0, or 2 with a sentence in r. */
-KITH_MUST_USE int kith_args_read(struct kith_args *a, int argc, char **argv,
+[[nodiscard]] int kith_args_read(struct kith_args *a, int argc, char **argv,
 				 struct kith_report *r);
 /* The text of --help. */
 void kith_args_help(FILE *out);

@@ -15,6 +15,6 @@ struct kith_paths {
 };
 
 /* False: a user without a home directory, or a path that is too long. */
-KITH_MUST_USE bool kith_paths_default(struct kith_paths *p);
+[[nodiscard]] bool kith_paths_default(struct kith_paths *p);
 
 #endif

@@ -17,7 +17,7 @@ struct kith_services {
 
 /* 0, 71 without memory, or 78 with a sentence in r for each section that is wrong, or has the id of one
  * before it. */
-KITH_MUST_USE int kith_services_read(struct kith_services *out, const struct kith_conf *c,
+[[nodiscard]] int kith_services_read(struct kith_services *out, const struct kith_conf *c,
 				     struct kith_report *r);
 void kith_services_free(struct kith_services *s);
 /* Why the node refused the i-th section, as a sentence with its cure in r. 71 or 78. */

@@ -19,7 +19,7 @@ struct kith_secrets {
 
 /* Returns 0, or an exit code with sentences in r. Wipe `s` after use, also after a failure.
  * Without `state`, it invents an identity. */
-KITH_MUST_USE int kith_secrets_read(struct kith_secrets *s, const struct kith_conf *c,
+[[nodiscard]] int kith_secrets_read(struct kith_secrets *s, const struct kith_conf *c,
 				    struct kith_report *r, struct kith_report *hints);
 /* Adds a warning for each token that is short enough to guess. */
 void kith_secrets_warn(const struct kith_secrets *s, const struct kith_conf *c,
@@ -39,11 +39,11 @@ struct kith_setup {
 
 /* Reads and judges everything; writes nothing. 0, or an exit code with sentences in r. What is
  * only a hint and damaged adds a sentence to `hints`. Wipe it after use, also after a failure. */
-KITH_MUST_USE int kith_setup_read(struct kith_setup *s, const struct kith_conf *c,
+[[nodiscard]] int kith_setup_read(struct kith_setup *s, const struct kith_conf *c,
 				  const struct kith_state *state, struct kith_report *r,
 				  struct kith_report *hints);
 /* At a first start: the epoch, before anything is signed. 0, or an exit code. */
-KITH_MUST_USE int kith_setup_begin(const struct kith_setup *s, const struct kith_state *state,
+[[nodiscard]] int kith_setup_begin(const struct kith_setup *s, const struct kith_state *state,
 				   struct kith_report *r);
 /* Returns the probe interval, which may come from the profile. */
 kith_us kith_setup_period_us(const struct kith_conf *c);

@@ -11,7 +11,7 @@ struct kith_tags {
 };
 
 /* The last value of a key counts. 0, or 78 with a sentence in r: more than KITH_TAGS_MAX bytes. */
-KITH_MUST_USE int kith_tags_pack(struct kith_tags *out, const struct kith_conf *c,
+[[nodiscard]] int kith_tags_pack(struct kith_tags *out, const struct kith_conf *c,
 				 struct kith_report *r);
 
 #endif

@@ -25,7 +25,7 @@ struct kith_control_sockets {
 };
 
 /* 0, or an exit code with sentences in r. */
-KITH_MUST_USE int kith_control_open(struct kith_control_sockets *s, const struct kith_conf *c,
+[[nodiscard]] int kith_control_open(struct kith_control_sockets *s, const struct kith_conf *c,
 				    struct kith_report *r);
 /* Closes them and removes the unix socket. */
 void kith_control_close(struct kith_control_sockets *s);

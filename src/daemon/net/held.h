@@ -20,7 +20,7 @@
 enum { KITH_HELD_MAX = 64 };
 
 /* Takes over the descriptors of $LISTEN_FDS. Returns 0, or 78 with a message in r. */
-KITH_MUST_USE int kith_held_inherit(struct kith_report *r);
+[[nodiscard]] int kith_held_inherit(struct kith_report *r);
 /* Return the inherited socket with this address, which the caller then owns, or -1. */
 int kith_held_take(const struct kith_addr *a, int type);
 int kith_held_take_unix(const char *path);

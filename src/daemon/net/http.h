@@ -35,11 +35,11 @@ struct kith_httpd;
 
 /* Opens them. Without the unix socket kithd runs all the same, and says so; an address that is configured
  * must be had. 0, or an exit code with sentences in r; log may be NULL. */
-KITH_MUST_USE int kith_httpd_open(struct kith_http_sockets *s, const struct kith_conf *c,
+[[nodiscard]] int kith_httpd_open(struct kith_http_sockets *s, const struct kith_conf *c,
 				  struct kith_log *log, struct kith_report *r);
 void kith_httpd_close(struct kith_http_sockets *s);
 /* Serves them; all is borrowed. 0, or KITH_ENOMEM; *out is NULL where there is nothing to serve. */
-KITH_MUST_USE int kith_httpd_start(struct kith_httpd **out, struct kith_host *host,
+[[nodiscard]] int kith_httpd_start(struct kith_httpd **out, struct kith_host *host,
 				   const struct kith_http_sockets *s, const struct kith_http_host *lent);
 void kith_httpd_stop(struct kith_httpd **h);
 

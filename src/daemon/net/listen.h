@@ -13,7 +13,7 @@
 
 /* Opens what an option says, KITH_OPTION_NETWORK_LISTEN, _DNS_LISTEN or _HTTP_LISTEN. 0, or an exit code
  * (71, 77) with sentences in r. log may be NULL. */
-KITH_MUST_USE int kith_listens_open(struct kith_listens *l, const struct kith_conf *c,
+[[nodiscard]] int kith_listens_open(struct kith_listens *l, const struct kith_conf *c,
 				    enum kith_option_id id, struct kith_log *log, struct kith_report *r);
 
 enum { KITH_LISTEN_SETTINGS = 4 };
@@ -25,11 +25,11 @@ struct kith_listens_in_use {
 };
 
 /* Reports listeners that share a port, and an empty network.listen. Returns 0 or 78. */
-KITH_MUST_USE int kith_listens_check_settings(const struct kith_conf *c, bool has_dns,
+[[nodiscard]] int kith_listens_check_settings(const struct kith_conf *c, bool has_dns,
 					      struct kith_report *r);
 /* Reports each address that this host lacks. The running kithd also reports each port that is forbidden
  * or belongs to another program. Returns 0 or 78. */
-KITH_MUST_USE int kith_listens_check(const struct kith_conf *c, const struct kith_listens_in_use *in_use,
+[[nodiscard]] int kith_listens_check(const struct kith_conf *c, const struct kith_listens_in_use *in_use,
 				     struct kith_report *r);
 /* The addresses of gossip that would be opened, with no sockets (-1): to check a configuration while a
  * daemon runs. */

@@ -15,11 +15,11 @@
  * directory starts empty, and below /usr/local there is none. A new one belongs to `owner`. */
 void kith_local_make_directory(const char *socket, uid_t owner);
 /* 0 and the socket, or an exit code with sentences in r. */
-KITH_MUST_USE int kith_local_open(int *fd, const char *path, const struct kith_conf *c,
+[[nodiscard]] int kith_local_open(int *fd, const char *path, const struct kith_conf *c,
 				  struct kith_report *r);
 /* Checks the control socket's path and group without opening it. Returns 0 or 78. The running kithd
  * passes its configuration as `in_use`, and any other process NULL. */
-KITH_MUST_USE int kith_local_check(const struct kith_conf *c, const struct kith_conf *in_use,
+[[nodiscard]] int kith_local_check(const struct kith_conf *c, const struct kith_conf *in_use,
 				   bool starts_as_root, struct kith_report *r, struct kith_report *hints);
 /* Returns true if the path exists and nobody listens there. */
 bool kith_local_refuses(const char *path);

@@ -22,7 +22,7 @@ struct kith_transport {
 };
 
 /* Borrows the host and the sockets. Returns false without memory. */
-KITH_MUST_USE bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
+[[nodiscard]] bool kith_transport_start(struct kith_transport *t, struct kith_host *host,
 					struct kith_listens *listens);
 /* Cuts all connections. Also safe after a failed start, or without one. */
 void kith_transport_stop(struct kith_transport *t);

@@ -158,7 +158,7 @@ static void conclude(struct kith_app *s, struct kith_survey *v)
 {
 	struct kith_member m;
 
-	(void)!kith_directory_update(s->host.directory); /* without memory, it stays usable */
+	(void)kith_directory_update(s->host.directory); /* without memory, it stays usable */
 	for (struct kith_fleet_row *row = v->rows; row < v->rows + v->count; row++)
 		if (row->answer == NULL && kith_node_member(s->host.node, &row->mid, &m) == 0 &&
 		    !is_asked(&m))

@@ -12,7 +12,7 @@
 #include "query/state/state.h"
 
 /* Returns KITH_EINVAL if node, directory, leave, cluster or version is missing. */
-KITH_MUST_USE int kith_app_init(struct kith_app *s, const struct kith_rpc_host *host,
+[[nodiscard]] int kith_app_init(struct kith_app *s, const struct kith_rpc_host *host,
 				struct kith_rpc_time t);
 /* Free the front ends first. A zeroed struct is fine. */
 void kith_app_fini(struct kith_app *s);

@@ -12,7 +12,7 @@
 
 /* Returns 0, KITH_ECERT if this host is not allowed to, or an error of kith_node_user_event(). The
  * caller checks r->may_broadcast. */
-KITH_MUST_USE int kith_forget_event_send(struct kith_request *r, const struct kith_member *m,
+[[nodiscard]] int kith_forget_event_send(struct kith_request *r, const struct kith_member *m,
 					 bool is_prune);
 
 #endif

@@ -333,7 +333,7 @@ void kith_services_register(struct kith_request *r)
 	/* The client knows only its own checks, which have default ids; others may have added more. */
 	if (known != NULL && kith_offer_is_resumed_by(known, d.client_pid) &&
 	    kith_owner_eq(known->owner, d.owner))
-		(void)!kith_offer_inherit_checks(&d, known, "service:");
+		(void)kith_offer_inherit_checks(&d, known, "service:");
 	kith_access_charge(r, 2 * (kith_owner_records(&d) - 1)); /* its parts, and their withdrawal */
 	done->noun = "registered";
 	done->change = kith_definition_change(known, &d);

@@ -164,7 +164,7 @@ static int set(struct kith_request *r, struct kith_watcher *w, struct kith_value
 	(void)kith_value_text(kith_value_get(item, "name"), &query.name);
 	(void)kith_value_text(kith_value_get(item, "filter"), &query.filter);
 	if (query.is_members || kith_bytes_are(kind, "services"))
-		(void)!kith_feed_join(r->s, &query, &slot.watch.feed, why);
+		(void)kith_feed_join(r->s, &query, &slot.watch.feed, why);
 	w->slots = slots;
 	w->slots[w->count++] = slot;
 	return 0;

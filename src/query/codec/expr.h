@@ -108,7 +108,7 @@ enum { KITH_EXPR_WHY_MAX = 2048 }; /* of a mistake; all fields of the table are 
 
 /* A text without a test matches everything. KITH_EINVAL, KITH_ETOOBIG, with a sentence in `why` that names
  * the place. */
-KITH_MUST_USE int kith_expr_parse(struct kith_expr *e, const struct kith_expr_fields *fields,
+[[nodiscard]] int kith_expr_parse(struct kith_expr *e, const struct kith_expr_fields *fields,
 				  struct kith_bytes text, char why[KITH_EXPR_WHY_MAX]);
 bool kith_expr_matches(const struct kith_expr *e, const void *object);
 /* Whether some test is about this field. */

@@ -21,7 +21,7 @@ bool kith_hcl_is_json(struct kith_bytes text);
 /* Writes one map. Unless `lines` is NULL, it gets the line of each key and value as a uint32_t, in
  * the order of writing. After KITH_EMALFORMED or KITH_ENOMEM nothing is written, and `why` (of 128
  * bytes or more) has the line, the problem and the cure. */
-KITH_MUST_USE int kith_hcl_read(struct kith_bytes text, struct kith_writer *w,
+[[nodiscard]] int kith_hcl_read(struct kith_bytes text, struct kith_writer *w,
 				struct kith_buf *lines, char *why, size_t size);
 
 #endif

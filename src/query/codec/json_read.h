@@ -14,7 +14,7 @@
 
 /* Writes the one value of `text`. KITH_EMALFORMED, KITH_ETOOBIG (too deep), KITH_ENOMEM: nothing is
  * written, and `why` (of 128 bytes or more) says where and what. */
-KITH_MUST_USE int kith_json_read(struct kith_bytes text, struct kith_writer *w, char *why, size_t size);
+[[nodiscard]] int kith_json_read(struct kith_bytes text, struct kith_writer *w, char *why, size_t size);
 /* For a text that kith_json_read() has accepted: appends the line of each key and value as a uint32_t. */
 void kith_json_lines(struct kith_bytes text, struct kith_buf *lines);
 

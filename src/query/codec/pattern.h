@@ -38,7 +38,7 @@ struct kith_pattern {
 
 void kith_patterns_init(struct kith_patterns *all);
 /* *why is a sentence when it fails. KITH_EINVAL; KITH_ETOOBIG: over its length, or the pool is full. */
-KITH_MUST_USE int kith_pattern_compile(struct kith_patterns *all, struct kith_pattern *p,
+[[nodiscard]] int kith_pattern_compile(struct kith_patterns *all, struct kith_pattern *p,
 				       struct kith_bytes value, const char **why);
 /* Whether it is found anywhere in the text. What is not UTF-8 counts as U+FFFD, byte by byte. */
 bool kith_pattern_matches(const struct kith_patterns *all, const struct kith_pattern *p,

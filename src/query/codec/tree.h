@@ -53,7 +53,7 @@ void kith_tree_start(struct kith_tree *tree, const struct kith_tree_limits *limi
 /* `p` holds all bytes since the start of the value, with the earlier ones unchanged (it may have
  * moved). 1: the value is complete. 0: it goes on. KITH_EMALFORMED, KITH_ETOOBIG (over a limit),
  * KITH_ENOMEM: start again with another value. */
-KITH_MUST_USE int kith_tree_feed(struct kith_tree *tree, const uint8_t *p, size_t len);
+[[nodiscard]] int kith_tree_feed(struct kith_tree *tree, const uint8_t *p, size_t len);
 /* Bytes of the complete value. */
 size_t kith_tree_used(const struct kith_tree *tree);
 struct kith_value kith_tree_root(const struct kith_tree *tree);

@@ -97,7 +97,7 @@ const struct kith_call *kith_call_find(const struct kith_call *rows, struct kith
 const struct kith_arg *kith_call_arg(const struct kith_call *call, struct kith_bytes name);
 /* Whether `args` fit the row. KITH_EINVAL with a sentence (size >= 128). Unknown arguments are
  * refused for native rows and skipped for Serf's. */
-KITH_MUST_USE int kith_call_check(const struct kith_call *call, struct kith_value args, char *why,
+[[nodiscard]] int kith_call_check(const struct kith_call *call, struct kith_value args, char *why,
 				  size_t size);
 
 #endif

@@ -24,17 +24,17 @@ struct kith_offer_batch {
 void kith_batch_fini(struct kith_offer_batch *b);
 /* Adds a persistent service, which replaces any with its id. Returns KITH_EINVAL if the batch has
  * that id, KITH_EFULL or KITH_ENOMEM. */
-KITH_MUST_USE int kith_batch_add_service(struct kith_offer_batch *b,
+[[nodiscard]] int kith_batch_add_service(struct kith_offer_batch *b,
 					 const struct kith_definition *d);
 /* Adds a check to a service of the batch, to one that is registered, or for "" to the host. Returns
  * KITH_ENOTFOUND, KITH_EFULL or KITH_ENOMEM. */
-KITH_MUST_USE int kith_batch_add_check(struct kith_offer_batch *b, const char *service,
+[[nodiscard]] int kith_batch_add_check(struct kith_offer_batch *b, const char *service,
 				       const struct kith_check *check);
 /* Returns the error that kith_batch_apply() would meet, and the definition's index. Changes
  * nothing. */
-KITH_MUST_USE int kith_batch_verify(const struct kith_offer_batch *b, uint32_t *failed);
+[[nodiscard]] int kith_batch_verify(const struct kith_offer_batch *b, uint32_t *failed);
 /* After kith_batch_verify(), it fails only for lack of memory; earlier definitions then stay. */
-KITH_MUST_USE int kith_batch_apply(const struct kith_offer_batch *b, kith_us now);
+[[nodiscard]] int kith_batch_apply(const struct kith_offer_batch *b, kith_us now);
 /* Returns "added", "changed" or "none" for a definition that is not applied yet. */
 const char *kith_batch_change(const struct kith_offer_batch *b, uint32_t index);
 

@@ -66,7 +66,7 @@ bool kith_value_health(struct kith_value v, enum kith_service_health *out);
 
 /* From a map with the keys of "checks" in kith.register (query/codec/calls.h); others are skipped. Without
  * an id it is "". KITH_EINVAL with a sentence (size >= 160); *out is written on success only. */
-KITH_MUST_USE int kith_check_read(struct kith_value map, struct kith_check *out, char *why, size_t size);
+[[nodiscard]] int kith_check_read(struct kith_value map, struct kith_check *out, char *why, size_t size);
 /* As a map. */
 void kith_check_write(struct kith_writer *w, const struct kith_check *check);
 /* Its keys and values into a map that is open. Secrets: a URL, a command, headers, body and notes. */

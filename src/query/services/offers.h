@@ -103,13 +103,13 @@ void kith_offers_explain(const struct kith_offers *o, const struct kith_definiti
 /* Offers it, or changes what is said of it; a drain of its id stays. The errors of
  * kith_node_service_put(): then nothing changed. The service is withheld instead of refused if
  * d->may_wait is set, or if it is withheld already under the same name and addresses. */
-KITH_MUST_USE int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
+[[nodiscard]] int kith_offers_put(struct kith_offers *o, kith_us now, const struct kith_definition *d,
 				  enum kith_offer_origin origin, const void *session);
 /* Returns what kith_offers_put() would; see kith_node_service_check() for `records`. */
-KITH_MUST_USE int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d,
+[[nodiscard]] int kith_offers_verify(const struct kith_offers *o, const struct kith_definition *d,
 				     uint32_t *records);
 /* KITH_ENOTFOUND, and the errors of kith_node_service_drop(). */
-KITH_MUST_USE int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id);
+[[nodiscard]] int kith_offers_drop(struct kith_offers *o, kith_us now, const char *id);
 /* The session ended: what it offers is withdrawn. */
 void kith_offers_session_over(struct kith_offers *o, kith_us now, const void *session);
 /* Does that for one service of a session. Unlike kith_offers_drop(), it keeps the service's twin. */
@@ -129,7 +129,7 @@ bool kith_offers_is_held(const struct kith_offers *o, const struct kith_definiti
 void kith_offers_identify(const struct kith_offers *o, int fd, struct kith_definition *d);
 /* Queues a session's registration until its id is free. Returns 1 if the queue changed, 0 if it had the
  * same entry, KITH_EFULL, KITH_ENOMEM, or an error of kith_offers_verify(). */
-KITH_MUST_USE int kith_offers_enqueue(struct kith_offers *o, const struct kith_definition *d,
+[[nodiscard]] int kith_offers_enqueue(struct kith_offers *o, const struct kith_definition *d,
 				      const void *session);
 /* Removes this client's queued registration of the id, if there is one. */
 void kith_offers_dequeue(struct kith_offers *o, const struct kith_definition *d, const void *session);
@@ -137,7 +137,7 @@ void kith_offers_dequeue(struct kith_offers *o, const struct kith_definition *d,
 bool kith_offers_hand_over(struct kith_offers *o, kith_us now, const char *id);
 /* Adds the checks of `old` that `d` does not name, except configured ones and those whose id starts
  * with `except`, which may be NULL. The errors of kith_definition_add_check(). */
-KITH_MUST_USE int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_definition *old,
+[[nodiscard]] int kith_offer_inherit_checks(struct kith_definition *d, const struct kith_definition *old,
 					    const char *except);
 /* Tells what the checks found, withdraws what was critical for too long, or found no memory for it; cheap
  * when there is nothing. */
@@ -146,7 +146,7 @@ void kith_offers_tick(struct kith_offers *o, kith_us now);
 kith_us kith_offers_deadline(const struct kith_offers *o);
 /* These are all that is configured; all or nothing: on an error *failed is the place of the one that
  * was refused, and all is as before. */
-KITH_MUST_USE int kith_offers_configure(struct kith_offers *o, kith_us now,
+[[nodiscard]] int kith_offers_configure(struct kith_offers *o, kith_us now,
 					const struct kith_definition *const *all, uint32_t count,
 					uint32_t *failed);
 
@@ -168,21 +168,21 @@ void kith_offers_check_last(struct kith_offers *o, kith_us now);
 /* One check more, or another one of its id, for the offer `service`; "": for the host, which has to have an
  * id. It goes with the offer, and survives a reload. KITH_ENOTFOUND: there
  * is no such offer; KITH_EFULL: it has KITH_CHECKS_MAX; and the errors of kith_offers_put(). */
-KITH_MUST_USE int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,
+[[nodiscard]] int kith_offers_check_put(struct kith_offers *o, kith_us now, const char *service,
 					const struct kith_check *check);
 /* By the id of the check. KITH_ENOTFOUND, and the errors of kith_offers_put(). */
-KITH_MUST_USE int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id);
+[[nodiscard]] int kith_offers_check_drop(struct kith_offers *o, kith_us now, const char *id);
 
 /* Drains, or ends it; id NULL: the whole host, whose end ends the drains of all ids, too. reason: at
  * most KITH_SERVICE_NOTE_MAX bytes without control characters, or "". KITH_ENOTFOUND; KITH_ESTATE: the
  * whole host is drained, and one id is not taken out of it, or this host has left; or an error of
  * kith_node_service_put(): then some may have changed. */
-KITH_MUST_USE int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+[[nodiscard]] int kith_offers_drain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				    const char *reason);
 /* Returns the reason of the service's drain or stop, regardless of the host's drain; or NULL. */
 const char *kith_offer_drain_reason(const struct kith_definition *offer);
 /* Like kith_offers_drain(), with Consul's rules: the drains of host and service are independent. */
-KITH_MUST_USE int kith_offers_maintain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
+[[nodiscard]] int kith_offers_maintain(struct kith_offers *o, kith_us now, const char *id, bool is_drained,
 				       const char *reason);
 /* Drains the whole host until this process ends, or until the host is undrained. The next process
  * restores only the sessions of programs that visibly still run, and neither this drain nor the results
@@ -222,12 +222,12 @@ bool kith_offers_has_session(const struct kith_offers *o);
 /* Rises with each change of what is to be kept. */
 uint64_t kith_offers_revision(const struct kith_offers *o);
 /* The next entry to keep into buf, which is emptied: *at = 0 to start; 1, 0 at the end, KITH_ENOMEM. */
-KITH_MUST_USE int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf);
+[[nodiscard]] int kith_offers_entry(const struct kith_offers *o, uint32_t *at, struct kith_buf *buf);
 /* If the only change after revision `since` is one new entry, writes it into buf and returns true. */
 bool kith_offers_added_entry(const struct kith_offers *o, uint64_t since, struct kith_buf *buf);
 /* An entry that was kept. An offer that is configured by now stays that. KITH_EMALFORMED: it is none;
  * or the errors of kith_offers_put(): it is not offered. `about` gets the id that it speaks of. */
-KITH_MUST_USE int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes entry,
+[[nodiscard]] int kith_offers_restore(struct kith_offers *o, kith_us now, struct kith_bytes entry,
 				      char about[KITH_SERVICE_ID_MAX + 1]);
 
 struct kith_directory;

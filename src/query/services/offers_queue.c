@@ -107,7 +107,7 @@ static void mark_new_run(const struct kith_offers *o, kith_us now,
 	p.def.note = "a new process has taken over";
 	if (p.def.health != KITH_SERVICE_CRITICAL &&
 	    kith_node_service_put(o->node, now, &p.def) == 0)
-		(void)!kith_offers_tell(o, now, offer);
+		(void)kith_offers_tell(o, now, offer);
 }
 
 /* A program that lost the id to its failing checks is the last resort. */

@@ -50,7 +50,7 @@ static inline bool kith_override_is_empty(const struct kith_override *v)
 
 /* Adds the keys "weight", "tag", "untag", "meta" and "unmeta" of a map to *v. A new edit of a tag or
  * a key replaces the earlier one. KITH_EINVAL with a sentence in `why`; then *v is unchanged. */
-KITH_MUST_USE int kith_override_read(struct kith_value map, struct kith_override *v,
+[[nodiscard]] int kith_override_read(struct kith_value map, struct kith_override *v,
 				     char why[KITH_OVERRIDE_WHY_BYTES]);
 /* Writes the same keys into an open map. */
 void kith_override_write(struct kith_writer *w, const struct kith_override *v);

@@ -40,16 +40,16 @@ const char *kith_timed_drain_reason(const struct kith_offers *o, const char *id)
  *   that adds no tag and no meta always fits.
  * - KITH_EFULL: the host has too many overrides, or no room for the larger record.
  * - The other errors of kith_node_service_put(). */
-KITH_MUST_USE int kith_overrides_set(struct kith_offers *o, kith_us now, const char *id,
+[[nodiscard]] int kith_overrides_set(struct kith_offers *o, kith_us now, const char *id,
 				     const struct kith_override *v);
 
 /* --- for the other files of query/services --- */
 
 /* Replaces all that is decided about wanted->id, without a test of its size, and publishes it. */
-KITH_MUST_USE int kith_overrides_put(struct kith_offers *o, kith_us now,
+[[nodiscard]] int kith_overrides_put(struct kith_offers *o, kith_us now,
 				     const struct kith_overridden *wanted);
 /* Only enters it in the table. KITH_EFULL or KITH_ENOMEM, if the id is new there. */
-KITH_MUST_USE int kith_overrides_store(struct kith_offers *o, const struct kith_overridden *e);
+[[nodiscard]] int kith_overrides_store(struct kith_offers *o, const struct kith_overridden *e);
 /* Removes the id from the table if nothing is decided about it. */
 void kith_overrides_prune(struct kith_offers *o, const char *id);
 /* Returns a copy of what is decided about the id, which may be nothing. */
@@ -60,7 +60,7 @@ void kith_overrides_write_entry(const struct kith_offers *o, const struct kith_o
 				struct kith_writer *w);
 /* Restores the map under that key, whose texts the caller has read. The caller publishes the result.
  * KITH_EMALFORMED, and the errors of kith_overrides_store(). */
-KITH_MUST_USE int kith_overrides_restore(struct kith_offers *o, kith_us now, const char *id,
+[[nodiscard]] int kith_overrides_restore(struct kith_offers *o, kith_us now, const char *id,
 					 const char *reason, struct kith_value map);
 
 #endif

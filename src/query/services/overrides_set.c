@@ -24,7 +24,7 @@ int kith_overrides_put(struct kith_offers *o, kith_us now, const struct kith_ove
 		return rc;
 	rc = offer != NULL ? kith_offers_tell(o, now, offer) : 0;
 	if (rc != 0)
-		(void)!kith_overrides_store(o, &before); /* its entry exists, so this cannot fail */
+		(void)kith_overrides_store(o, &before); /* its entry exists, so this cannot fail */
 	kith_overrides_prune(o, wanted->id);
 	o->edits += rc == 0;
 	o->revision += rc == 0;

@@ -34,7 +34,7 @@ void kith_published_compose(const struct kith_offers *o, const struct kith_defin
 			    struct kith_published *out);
 /* Returns KITH_ETOOBIG or KITH_EFULL unless the whole record fits with this override, even when all
  * checks grant their tags. */
-KITH_MUST_USE int kith_published_verify(const struct kith_offers *o,
+[[nodiscard]] int kith_published_verify(const struct kith_offers *o,
 					const struct kith_definition *offer,
 					const struct kith_override *override);
 

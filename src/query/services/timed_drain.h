@@ -13,13 +13,13 @@
 
 /* Drains until that time, in place of the operator's earlier drain. The id need not be registered.
  * See kith_offers_drain() for the reason and the errors; KITH_EFULL: too many ids have overrides. */
-KITH_MUST_USE int kith_timed_drain_start(struct kith_offers *o, kith_us now, const char *id,
+[[nodiscard]] int kith_timed_drain_start(struct kith_offers *o, kith_us now, const char *id,
 					 const char *reason, kith_us until);
 /* Call it after the operator's plain drain or undrain, which replaces a timed drain. The errors of
  * kith_node_service_put(). */
-KITH_MUST_USE int kith_timed_drain_cancel(struct kith_offers *o, kith_us now, const char *id);
+[[nodiscard]] int kith_timed_drain_cancel(struct kith_offers *o, kith_us now, const char *id);
 /* Does that for the host and for all ids. */
-KITH_MUST_USE int kith_timed_drain_cancel_all(struct kith_offers *o, kith_us now);
+[[nodiscard]] int kith_timed_drain_cancel_all(struct kith_offers *o, kith_us now);
 
 /* Ends one drain whose time is over, and stores its id: "" for the host. Returns false if there is
  * none. No drain ends while the host shuts down. */

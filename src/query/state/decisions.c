@@ -90,7 +90,7 @@ const struct kith_offer *kith_decisions_breaker(struct kith_app *s, const struct
 	const struct kith_offer *o;
 
 	kith_directory_reroute(d, kith_bytes_of(b->name));
-	(void)!kith_directory_update(d); /* without memory, the next query tries again */
+	(void)kith_directory_update(d); /* without memory, the next query tries again */
 	o = offer_of(d, b);
 	report_breaker(s, b, o);
 	if (s->host.breaker != NULL)

@@ -80,7 +80,7 @@ struct kith_feed {
 
 /* Joins or creates the feed of a query. Call kith_feeds_update() before reading it. KITH_EINVAL:
  * the filter is invalid; `why` has the reason. KITH_EFULL: there are too many feeds. KITH_ENOMEM. */
-KITH_MUST_USE int kith_feed_join(struct kith_app *s, const struct kith_feed_query *query,
+[[nodiscard]] int kith_feed_join(struct kith_app *s, const struct kith_feed_query *query,
 				 struct kith_feed **feed, char why[KITH_EXPR_WHY_MAX]);
 /* Frees the feed with its last user. It may be NULL. */
 void kith_feed_leave(struct kith_feed *f);

@@ -40,7 +40,7 @@ struct kith_filter_change {
 extern const struct kith_expr_fields kith_filter_changes;
 
 /* As kith_expr_parse(), from an array of texts; without any everything matches. */
-KITH_MUST_USE int kith_filter_read(struct kith_expr *e, const struct kith_expr_fields *fields,
+[[nodiscard]] int kith_filter_read(struct kith_expr *e, const struct kith_expr_fields *fields,
 				   struct kith_value texts, char why[KITH_EXPR_WHY_MAX]);
 /* Returns the text that kith_filter_read() parses. One that is too long stays so. */
 struct kith_bytes kith_filter_join(struct kith_value texts, char whole[KITH_EXPR_TEXT_MAX + 2]);

@@ -25,7 +25,7 @@ struct kith_member_list {
 typedef bool (*kith_member_judge)(const void *ctx, const struct kith_member *m);
 
 /* The sieve may be NULL. KITH_ENOMEM. The list needs kith_member_list_fini() either way. */
-KITH_MUST_USE int kith_member_list_init(struct kith_member_list *list,
+[[nodiscard]] int kith_member_list_init(struct kith_member_list *list,
 					const struct kith_app *s, const struct kith_sieve *sieve,
 					kith_member_judge judge, const void *ctx);
 void kith_member_list_fini(struct kith_member_list *list);
@@ -33,10 +33,10 @@ void kith_member_list_fini(struct kith_member_list *list);
 /* By id, by name, or by the first 4 or more digits of an id. A shared name means its live holder, or
  * else the one member that has not left. It may update the directory. KITH_ENOTFOUND, KITH_EFULL:
  * several. */
-KITH_MUST_USE int kith_member_find(const struct kith_app *s, struct kith_bytes text,
+[[nodiscard]] int kith_member_find(const struct kith_app *s, struct kith_bytes text,
 				   struct kith_member *m);
 /* The same, but a shared name means the failed member first, then the one that left. */
-KITH_MUST_USE int kith_member_find_absent(const struct kith_node *node, struct kith_bytes text,
+[[nodiscard]] int kith_member_find_absent(const struct kith_node *node, struct kith_bytes text,
 					  struct kith_member *m);
 /* Walks the other members that have the name of `m`; start with *cursor = 0. */
 bool kith_member_namesakes(const struct kith_node *node, const struct kith_member *m, uint32_t *cursor,

@@ -9,16 +9,16 @@
  * tags, sorted by key, until the next boot. KITH_ETOOBIG (KITH_TAGS_MAX), KITH_EFULL (too many),
  * KITH_ENOMEM, KITH_EINVAL, KITH_ESTATE. If the tags are so already, sets *is_same and announces
  * nothing. */
-KITH_MUST_USE int kith_tags_change(struct kith_app *s, struct kith_value set,
+[[nodiscard]] int kith_tags_change(struct kith_app *s, struct kith_value set,
 				   struct kith_value unset, bool *is_same);
 /* Makes the same change to the persistent tags, too. After an error, neither has changed. */
-KITH_MUST_USE int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset,
+[[nodiscard]] int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset,
 				    bool *is_same);
 /* Sets one tag, or removes it if `value` is NULL, without storing the change. Errors are those of
  * kith_tags_change(). */
-KITH_MUST_USE int kith_tags_set_transient(struct kith_app *s, const char *key, const char *value);
+[[nodiscard]] int kith_tags_set_transient(struct kith_app *s, const char *key, const char *value);
 /* Gives the node the union of two msgpack maps. Errors are those of kith_tags_change(). */
-KITH_MUST_USE int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
+[[nodiscard]] int kith_tags_merge(struct kith_node *node, kith_us now, struct kith_bytes base,
 				  struct kith_bytes overrides);
 
 #endif

@@ -81,9 +81,9 @@ void answers_rely(struct cluster_node *n, kith_us now, const struct kith_event *
 	uint64_t cursor = 0;
 
 	if (e->kind == KITH_EVENT_SERVICE)
-		(void)!kith_node_rely(n->node, now, &e->mid, true); /* it may be forgotten by now */
+		(void)kith_node_rely(n->node, now, &e->mid, true); /* it may be forgotten by now */
 	while (e->kind == KITH_EVENT_STARTED && kith_node_services(n->node, &cursor, &s))
-		(void)!kith_node_rely(n->node, now, &s.owner, true);
+		(void)kith_node_rely(n->node, now, &s.owner, true);
 }
 
 /* An insider can acknowledge a ping that it never got. A NAT that keeps the port lets a greeting in

@@ -126,7 +126,7 @@ static struct kith_vouching scope_of(const struct cluster *c, uint32_t at)
 	const struct cluster_authority *a = &c->authorities[at];
 	struct kith_vouching v = {.flags = KITH_VOUCH_VOUCHES, .name = "*"};
 
-	(void)!kith_vouching_read(a->vouching, a->vouching_len, &v, NULL); /* the root has none */
+	(void)kith_vouching_read(a->vouching, a->vouching_len, &v, NULL); /* the root has none */
 	return v;
 }
 

@@ -117,7 +117,7 @@ static size_t bend_data(struct cluster_node *n, struct kith_peer *to, struct kit
 		return 0;
 	m = (struct kith_msg){.kind = KITH_MSG_VERDICTS, .k = ++n->insider->turn};
 	if (GOES(n, SLANDER) && text.len < sizeof(plain) / 2)
-		(void)!kith_msg_write(&m, bent, sizeof(bent), &len);
+		(void)kith_msg_write(&m, bent, sizeof(bent), &len);
 	while (kith_msg_next(text, &at, &m, &unknown) == 1)
 		if (bend(n, &m) && !kith_msg_write(&m, bent, sizeof(bent), &len))
 			break; /* none grows, so all find room */

@@ -339,7 +339,7 @@ static void act_slander(struct cluster_node *n)
 				       .e = victim->record->epoch});
 	victim->is_reached = false;
 	if (kith_peer_is_present(victim))
-		(void)!kith_peer_unconfirm(n->node, victim, n->node->now);
+		(void)kith_peer_unconfirm(n->node, victim, n->node->now);
 }
 
 /* Makes the victim's issuer look like a renewer, a full ticket or a delegate of the insider's. */
@@ -357,7 +357,7 @@ static void annex(struct cluster_node *n, const struct cluster_authority *by, ui
 	v.flags = flags[world_below(&c->world, sizeof(flags))];
 	v.live_max = 1;
 	if (kith_vouching_sign(&v, process_wall_clock(n), by->seed, c->cluster_name, bytes, &len) == 0)
-		(void)!kith_node_vouch(n->node, n->node->now, (struct kith_bytes){bytes, len});
+		(void)kith_node_vouch(n->node, n->node->now, (struct kith_bytes){bytes, len});
 	process_tick(n);
 }
 

@@ -108,7 +108,7 @@ static void check_changes_nothing(void **state)
 	assert_true(packet(&win, 300));
 	before = win;
 	for (uint64_t c = 0; c < 1000; c++)
-		(void)!kith_window_check(&win, c);
+		(void)kith_window_check(&win, c);
 	assert_memory_equal(&win, &before, sizeof(win));
 }
 

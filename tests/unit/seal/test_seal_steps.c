@@ -45,7 +45,7 @@ static void verify_after_refusal(void)
 {
 	t.m2[40] ^= 1;
 	if (kith_hs_m2_open(&t.i, t.m2, t.m2_len, &t.certificate) != 0)
-		(void)!kith_hs_m2_verify(&t.i, w.b.id.pk);
+		(void)kith_hs_m2_verify(&t.i, w.b.id.pk);
 }
 
 static void channel_after_refusal(void)

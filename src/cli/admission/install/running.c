@@ -40,7 +40,7 @@ static const char *id_of(const struct kith_idfile *f, char id[KITH_ID_TEXT])
 	struct kith_certificate cert = {0};
 	struct kith_mid mid;
 
-	(void)!kith_cert_read(f->certificate, f->certificate_len, &cert);
+	(void)kith_cert_read(f->certificate, f->certificate_len, &cert);
 	kith_mid_make(&mid, cert.identity);
 	kith_hex_write(mid.b, sizeof(mid.b), id);
 	return id;

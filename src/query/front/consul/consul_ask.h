@@ -60,14 +60,14 @@ typedef void kith_consul_add_f(struct kith_consul_ask *a, const struct kith_offe
 			       const struct kith_offer *decided);
 
 /* false: it is answered that the question is wrong. */
-KITH_MUST_USE bool kith_consul_ask_read(struct kith_consul_ask *a, struct kith_http_call *c,
+[[nodiscard]] bool kith_consul_ask_read(struct kith_consul_ask *a, struct kith_http_call *c,
 					const struct kith_consul_row *row);
 /* `index`: of the last change of what is asked for. false: the client has it and waits for the next, or its
  * filter is wrong; true: the answer is begun, with the headers that clients look at. */
-KITH_MUST_USE bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index);
+[[nodiscard]] bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index);
 /* Decides about the instances of one service for this question, whose datacenter, tags, node-meta and
  * filter add to `within`. That may be NULL. False: the request is answered. */
-KITH_MUST_USE bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range range,
+[[nodiscard]] bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range range,
 					  const struct kith_selection *within, kith_consul_add_f *add);
 /* Opens the sieve of this route, topic and the arguments that select entries. */
 void kith_consul_ask_sieve(const struct kith_consul_ask *a, struct kith_sieve *sieve,
@@ -89,7 +89,7 @@ void kith_consul_ask_add_decided(struct kith_consul_ask *a, const struct kith_of
 				 const struct kith_offer *decided, uint32_t check);
 /* Leaves in the list what `filter` means, the nearest first if that is asked for. false: it is answered
  * that it could not be done, and the list is gone. */
-KITH_MUST_USE bool kith_consul_ask_select(struct kith_consul_ask *a);
+[[nodiscard]] bool kith_consul_ask_select(struct kith_consul_ask *a);
 /* Answers with the list as an array, and frees it. */
 void kith_consul_ask_answer(struct kith_consul_ask *a);
 /* The same through the cache, for the instances of one service. The row must write nothing that can
@@ -105,7 +105,7 @@ void kith_consul_refuse_id(struct kith_http_call *c, unsigned status, const char
 
 /* The filter of a request; without one it means everything. false: it is answered that it is wrong; else
  * it needs kith_consul_filter_fini(). */
-KITH_MUST_USE bool kith_consul_ask_filter(struct kith_http_call *c, const struct kith_expr_fields *fields,
+[[nodiscard]] bool kith_consul_ask_filter(struct kith_http_call *c, const struct kith_expr_fields *fields,
 					  struct kith_consul_filter *f);
 
 #endif

@@ -22,17 +22,17 @@ struct kith_consul_refusal {
 };
 
 /* `offers` recognises this host's addresses. Returns false if the body is refused. */
-KITH_MUST_USE bool kith_consul_read_service(struct kith_value body, const struct kith_offers *offers,
+[[nodiscard]] bool kith_consul_read_service(struct kith_value body, const struct kith_offers *offers,
 					    struct kith_definition *d, struct kith_consul_refusal *no);
 /* The same with the defaults of Consul's configuration files: the warning weight is 1 and not 0, and
  * `check` is numbered after `checks` and not before. */
-KITH_MUST_USE bool kith_consul_read_configured(struct kith_value body, const struct kith_offers *offers,
+[[nodiscard]] bool kith_consul_read_configured(struct kith_value body, const struct kith_offers *offers,
 					       struct kith_definition *d, struct kith_consul_refusal *no);
 /* What catalog/register says of a host without kithd, offered by this one: its id is "@NODE:ID". */
-KITH_MUST_USE bool kith_consul_read_external(struct kith_value body, const struct kith_offers *offers,
+[[nodiscard]] bool kith_consul_read_external(struct kith_value body, const struct kith_offers *offers,
 					     struct kith_definition *d, struct kith_consul_refusal *no);
 /* A check by itself; *service: the id that it is for, "" for the host. */
-KITH_MUST_USE bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
+[[nodiscard]] bool kith_consul_read_check(struct kith_value body, struct kith_check *check,
 					  char service[KITH_SERVICE_ID_MAX + 1],
 					  struct kith_consul_refusal *no);
 

@@ -16,10 +16,10 @@
 #include "query/front/http/http.h"
 
 /* After an error of kith_offers_put(), *d is the service that was refused. */
-KITH_MUST_USE int kith_consul_external_register(struct kith_http_call *c, struct kith_value body,
+[[nodiscard]] int kith_consul_external_register(struct kith_http_call *c, struct kith_value body,
 						struct kith_definition *d,
 						struct kith_consul_refusal *no);
-KITH_MUST_USE int kith_consul_external_deregister(struct kith_http_call *c, struct kith_value body,
+[[nodiscard]] int kith_consul_external_deregister(struct kith_http_call *c, struct kith_value body,
 						  struct kith_consul_refusal *no);
 
 #endif

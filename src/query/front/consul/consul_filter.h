@@ -32,7 +32,7 @@ struct kith_consul_filter {
 };
 
 /* KITH_EINVAL, KITH_ETOOBIG with a sentence, KITH_ENOMEM. It needs kith_consul_filter_fini() either way. */
-KITH_MUST_USE int kith_consul_filter_init(struct kith_consul_filter *f,
+[[nodiscard]] int kith_consul_filter_init(struct kith_consul_filter *f,
 					  const struct kith_expr_fields *fields, struct kith_bytes text,
 					  const struct kith_alloc *alloc,
 					  char why[KITH_EXPR_WHY_MAX]);

@@ -12,7 +12,7 @@ typedef void kith_consul_visit_f(struct kith_consul_ask *a, const struct kith_me
 /* Visits the members, and then the offers if the rows are checks. It may skip an entry whose items
  * the filter would remove. `topic` holds all that `visit` reads from the path. Returns false if the
  * request is answered. */
-KITH_MUST_USE bool kith_consul_walk(struct kith_consul_ask *a, struct kith_bytes topic,
+[[nodiscard]] bool kith_consul_walk(struct kith_consul_ask *a, struct kith_bytes topic,
 				    kith_consul_visit_f *visit);
 /* The visitor for lists with one item for each entry. */
 kith_consul_visit_f kith_consul_walk_add;

@@ -12,9 +12,9 @@
  * "service_id"); the last one if it comes twice; without tree if it is not there. */
 struct kith_value kith_consul_get(struct kith_value map, const char *key);
 /* 1 t T true TRUE True, and the same of false. */
-KITH_MUST_USE bool kith_consul_bool(struct kith_bytes text, bool *out);
+[[nodiscard]] bool kith_consul_bool(struct kith_bytes text, bool *out);
 /* "10s", "1m30s", "1.5h", "0"; units ns us ms s m h. Above a year it is a year. */
-KITH_MUST_USE bool kith_consul_duration(struct kith_bytes text, kith_us *out);
+[[nodiscard]] bool kith_consul_duration(struct kith_bytes text, kith_us *out);
 
 /* Compares a key as kith_consul_get() does. */
 bool kith_consul_is_key(struct kith_bytes text, const char *key);

@@ -95,11 +95,11 @@ enum kith_dns_transport {
 struct kith_dns;
 
 /* The directory is borrowed; `seed` is for the order of answers. KITH_EINVAL: a domain; KITH_ENOMEM. */
-KITH_MUST_USE int kith_dns_new(struct kith_dns **dns, const struct kith_dns_config *c,
+[[nodiscard]] int kith_dns_new(struct kith_dns **dns, const struct kith_dns_config *c,
 			       struct kith_directory *directory, const uint8_t seed[16]);
 void kith_dns_free(struct kith_dns **dns);
 /* Other settings from now on. KITH_EINVAL: a domain, and nothing changed. */
-KITH_MUST_USE int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c);
+[[nodiscard]] int kith_dns_set(struct kith_dns *dns, const struct kith_dns_config *c);
 
 /* The answer, borrowed until the next one; none is due when it is empty. */
 struct kith_bytes kith_dns_answer(struct kith_dns *dns, enum kith_dns_transport transport,
@@ -129,7 +129,7 @@ enum kith_dns_outcome {
 /* Like kith_dns_answer(), for a caller that can wait for lookups and forward queries. In a pause
  * (directory/pause.h) it defers each query that needs another server, because asking one may log, and a
  * line of the log may go into the reply that the walk is writing. */
-KITH_MUST_USE enum kith_dns_outcome kith_dns_try_answer(struct kith_dns *dns, struct kith_dns_client client,
+[[nodiscard]] enum kith_dns_outcome kith_dns_try_answer(struct kith_dns *dns, struct kith_dns_client client,
 							struct kith_rpc_time t, struct kith_bytes query,
 							struct kith_bytes *message);
 /* Sets the source of addresses for outside host names. Without one, all are unknown. */

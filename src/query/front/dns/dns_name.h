@@ -33,18 +33,18 @@ struct kith_dns_name {
 
 /* Writes labels in front to back; false, and the name is of no use: a label is empty or too long, or the
  * name is. */
-KITH_MUST_USE bool kith_dns_name_label(struct kith_dns_name *n, struct kith_bytes label);
+[[nodiscard]] bool kith_dns_name_label(struct kith_dns_name *n, struct kith_bytes label);
 /* Each part between two dots a label. */
-KITH_MUST_USE bool kith_dns_name_labels(struct kith_dns_name *n, struct kith_bytes text);
+[[nodiscard]] bool kith_dns_name_labels(struct kith_dns_name *n, struct kith_bytes text);
 /* The labels of `tail` and with them the end; NULL: the end alone. */
-KITH_MUST_USE bool kith_dns_name_end(struct kith_dns_name *n, const struct kith_dns_name *tail);
+[[nodiscard]] bool kith_dns_name_end(struct kith_dns_name *n, const struct kith_dns_name *tail);
 /* A whole name from text, with or without the last dot. */
-KITH_MUST_USE bool kith_dns_name_read(struct kith_dns_name *n, struct kith_bytes text);
+[[nodiscard]] bool kith_dns_name_read(struct kith_dns_name *n, struct kith_bytes text);
 /* Returns the last `labels` labels of a whole name, or all if it has fewer. */
 struct kith_bytes kith_dns_name_suffix(const struct kith_dns_name *n, size_t labels);
 
 /* A domain of ours, of letters that all can type. */
-KITH_MUST_USE bool kith_dns_domain_read(struct kith_dns_name *n, const char *text);
+[[nodiscard]] bool kith_dns_domain_read(struct kith_dns_name *n, const char *text);
 
 enum kith_dns_kind {
 	KITH_DNS_FOREIGN, /* in no domain of ours */

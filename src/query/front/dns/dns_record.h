@@ -54,7 +54,7 @@ bool kith_dns_put_name(struct kith_dns_answer *a, enum kith_dns_type type,
 		       const struct kith_dns_name *name);
 
 /* NODE.node.DOMAIN. false: a part of the node's name is no label. */
-KITH_MUST_USE bool kith_dns_node_name(struct kith_dns_name *n, const struct kith_member *m,
+[[nodiscard]] bool kith_dns_node_name(struct kith_dns_name *n, const struct kith_member *m,
 				      const struct kith_dns_name *domain);
 
 /* Returns the family of an A or AAAA query, or else 0. */

@@ -16,7 +16,7 @@
 /* `type`: "SRV", or nothing for all; a name in none of our domains is one of the first. KITH_EINVAL, with a
  * sentence (size >= 80): it is no name or type. Else the map that is open gets what kith.dns tells
  * (query/codec/calls.h); w NULL: it is only judged, and KITH_ESTATE asks for a wait for tests. */
-KITH_MUST_USE int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_bytes name,
+[[nodiscard]] int kith_dns_tell(struct kith_dns *dns, struct kith_rpc_time t, struct kith_bytes name,
 				struct kith_bytes type, struct kith_writer *w, char *why, size_t size);
 
 #endif

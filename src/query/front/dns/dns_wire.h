@@ -50,7 +50,7 @@ struct kith_dns_question {
 };
 
 /* 0, or the rcode of the answer that says no more; -1: nothing that an answer is due to. */
-KITH_MUST_USE int kith_dns_question_read(struct kith_dns_question *q, const uint8_t *p, size_t len);
+[[nodiscard]] int kith_dns_question_read(struct kith_dns_question *q, const uint8_t *p, size_t len);
 
 enum kith_dns_section { KITH_DNS_ANSWER, KITH_DNS_AUTHORITY, KITH_DNS_ADDITIONAL, KITH_DNS_SECTIONS };
 
@@ -67,7 +67,7 @@ struct kith_dns_writer {
 };
 
 /* KITH_ENOMEM. */
-KITH_MUST_USE int kith_dns_writer_init(struct kith_dns_writer *w);
+[[nodiscard]] int kith_dns_writer_init(struct kith_dns_writer *w);
 void kith_dns_writer_fini(struct kith_dns_writer *w);
 
 /* Begins the answer to q, of at most `limit` bytes. */
@@ -85,7 +85,7 @@ void kith_dns_put_bytes(struct kith_dns_writer *w, const void *p, size_t len);
 /* The text `label`, and then the name at `tail`. */
 void kith_dns_put_below(struct kith_dns_writer *w, const char *label, size_t tail);
 /* false: it did not fit, and is taken back. */
-KITH_MUST_USE bool kith_dns_record_end(struct kith_dns_writer *w);
+[[nodiscard]] bool kith_dns_record_end(struct kith_dns_writer *w);
 /* Takes back all records. */
 void kith_dns_restart(struct kith_dns_writer *w);
 /* Takes back additional records: all from `at` on but the first `count`, which were there then. */

@@ -365,12 +365,12 @@ void kith_http_native(struct kith_http_call *c)
 		const struct kith_bytes service = name != NULL ? name->value : kith_bytes_of("");
 		bool drifts;
 
-		(void)!kith_directory_follow(c->host->directory, c->t.now);
+		(void)kith_directory_follow(c->host->directory, c->t.now);
 		/* A long poll on an incomplete view would only delay its failure. */
 		if ((!m->needs_view || kith_wait_knows_service(&c->r, service)) && waits(c, m))
 			return;
 		/* The row answers with what is so now, and an older index would wake for that once more. */
-		(void)!kith_directory_update(c->host->directory);
+		(void)kith_directory_update(c->host->directory);
 		c->r.index = m->watch != KITH_WATCH_CHANGES ? index_of(c, m, &drifts) : 0;
 	}
 	kith_buf_init(&args, c->body.alloc, KITH_RPC_BODY_MAX);

@@ -14,7 +14,7 @@
 
 /* Fills segments and args, which lie in *memory, to be freed by the caller. KITH_EMALFORMED: it has no
  * path, or a wrong %; KITH_ETOOBIG, KITH_ENOMEM: then *memory is NULL. */
-KITH_MUST_USE int kith_http_target_read(const char *asked, const struct kith_alloc *alloc,
+[[nodiscard]] int kith_http_target_read(const char *asked, const struct kith_alloc *alloc,
 					struct kith_http_request *r, void **memory);
 /* Whether the path is that of a route, and what stands for the pattern's ":..." pieces. */
 bool kith_http_path_fits(const struct kith_http_request *r, const char *pattern,

@@ -47,7 +47,7 @@ enum kith_rpc_kind {
 };
 
 /* Borrows the application. KITH_ENOMEM. */
-KITH_MUST_USE int kith_rpc_new(struct kith_rpc **s, struct kith_app *app);
+[[nodiscard]] int kith_rpc_new(struct kith_rpc **s, struct kith_app *app);
 /* Frees the server and every connection still open. Sets *s to NULL; NULL inside is fine. */
 void kith_rpc_free(struct kith_rpc **s);
 

@@ -198,7 +198,7 @@ static void equal_numbers_have_one_winner(void **state)
 		start(&f, &root);
 		for (int i = 0; i < 2; i++) {
 			l = list_of(&f, &root, 5, seeds[first ^ i]);
-			(void)!kith_node_hubs_announce(f.n, f.now, kith_hub_list_bytes(&l));
+			(void)kith_node_hubs_announce(f.n, f.now, kith_hub_list_bytes(&l));
 		}
 		l = list_of(&f, &root, 5, seeds[1]);
 		assert_memory_equal(kith_node_hubs(f.n).p, l.bytes, l.len);

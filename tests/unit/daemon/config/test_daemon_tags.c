@@ -19,7 +19,7 @@ static void load(const char *const *overrides, size_t count)
 
 	kith_conf_free(&conf);
 	kith_report_clear(&report);
-	(void)!kith_conf_load(&conf, &source, &report);
+	(void)kith_conf_load(&conf, &source, &report);
 	assert_non_null(conf);
 }
 

@@ -32,7 +32,7 @@ static int open_at(const char *address)
 	snprintf(text, sizeof text, "network.listen=%s", address);
 	kith_conf_free(&conf);
 	kith_report_clear(&report);
-	(void)!kith_conf_load(&conf, &source, &report);
+	(void)kith_conf_load(&conf, &source, &report);
 	assert_non_null(conf);
 	return kith_listens_open(&listens, conf, KITH_OPTION_NETWORK_LISTEN, NULL, &report);
 }

@@ -204,7 +204,7 @@ static const char *published(void)
 	struct kith_bytes host = kith_bytes_of("");
 	size_t at = 0;
 
-	(void)!kith_text_next(w.rpc.node->puts[w.rpc.node->put_count - 1].addrs, &at, &host);
+	(void)kith_text_next(w.rpc.node->puts[w.rpc.node->put_count - 1].addrs, &at, &host);
 	(void)snprintf(text, sizeof(text), "%.*s", (int)host.len, (const char *)host.p);
 	return text;
 }

@@ -202,8 +202,8 @@ static void transition(struct observer *o, struct kith_rng *rng)
 		restart(o, other, variant * S);
 		break;
 	case 5:
-		(void)!kith_node_release(cluster_node(c, 0), cluster_clock(c, 0),
-					 &c->nodes[other].mid);
+		(void)kith_node_release(cluster_node(c, 0), cluster_clock(c, 0),
+					&c->nodes[other].mid);
 		process_tick(c->nodes);
 		break;
 	default:
