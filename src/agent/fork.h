@@ -8,8 +8,6 @@
 #ifndef KITH_AGENT_FORK_H
 #define KITH_AGENT_FORK_H
 
-#include <stdbool.h>
-
 /* Returns false with errno. */
 bool kith_fork_guard(int fd);
 /* Call it before closing the descriptor. Ignores an unknown one. */

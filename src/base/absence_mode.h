@@ -4,7 +4,6 @@
 #define KITH_BASE_ABSENCE_MODE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 #define KITH_ABSENCE_MODES_TEXT "auto, failure or sleep"
 

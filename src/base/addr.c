@@ -8,7 +8,7 @@
 enum { GROUPS = 8 };
 
 /* Equality is memcmp (kith/types.h), so nothing may lie between the fields. */
-_Static_assert(sizeof(struct kith_addr) == 20, "struct kith_addr has no padding");
+static_assert(sizeof(struct kith_addr) == 20, "struct kith_addr has no padding");
 
 static const uint8_t mapped_prefix[12] = {[10] = 0xff, [11] = 0xff};
 

@@ -6,7 +6,6 @@
 #define KITH_BASE_ADDR_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { KITH_ADDR_TEXT_MAX = 56 };
 

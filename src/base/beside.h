@@ -4,7 +4,6 @@
 #define KITH_BASE_BESIDE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 /* For the name "http", /run/kith/kithd.sock gives /run/kith/http.sock, and any other PATH gives
  * PATH.http. Returns false if the result is too long. */

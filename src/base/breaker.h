@@ -11,7 +11,6 @@
 #define KITH_BASE_BREAKER_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { KITH_BREAKER_WINDOW_S = 10 };
 

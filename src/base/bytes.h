@@ -4,7 +4,6 @@
 #define KITH_BASE_BYTES_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Borrows a string, without its NUL. NULL gives no bytes. */

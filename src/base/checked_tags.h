@@ -9,7 +9,6 @@
 #define KITH_BASE_CHECKED_TAGS_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 #define KITH_CHECKED_TAGS_KEY "kith-checked-tags"
 

@@ -6,7 +6,7 @@
 
 enum { KEY_AND_CRC = KITH_KEY_LEN + 4 };
 
-_Static_assert((KEY_AND_CRC + 2) / 3 * 4 == KITH_KEY_TEXT_LEN, "the text form's length");
+static_assert((KEY_AND_CRC + 2) / 3 * 4 == KITH_KEY_TEXT_LEN, "the text form's length");
 
 /* Remainders of each half byte of a word under the reflected polynomial 0xedb88320. */
 static const uint32_t rests[8][16] = {

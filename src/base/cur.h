@@ -8,7 +8,6 @@
 #define KITH_BASE_CUR_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_rd {
 	const uint8_t *p, *end; /* borrowed */

@@ -7,7 +7,6 @@
 #ifndef KITH_BASE_DATE_H
 #define KITH_BASE_DATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Each value is the size of the text with its NUL. */

@@ -3,7 +3,6 @@
 #ifndef KITH_BASE_ENCODING_H
 #define KITH_BASE_ENCODING_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #define KITH_UTF16_MESSAGE "the file is encoded as UTF-16; save it as UTF-8"

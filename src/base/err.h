@@ -4,7 +4,6 @@
 #define KITH_BASE_ERR_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 const char *kith_err_text(int err); /* never NULL */
 bool kith_err_fatal(int err);

@@ -4,7 +4,6 @@
 #define KITH_BASE_GLOB_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 /* `*` is any text, `?` any one character (byte); all else itself. */
 bool kith_glob_matches(struct kith_bytes glob, struct kith_bytes text);

@@ -7,7 +7,6 @@
 #define KITH_BASE_HEAP_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_heap_node {
 	kith_us at;

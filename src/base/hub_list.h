@@ -8,7 +8,6 @@
 #define KITH_BASE_HUB_LIST_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum {
 	KITH_HUB_LIST_VERSION = 1,

@@ -3,7 +3,6 @@
 #ifndef KITH_BASE_LIFETIME_H
 #define KITH_BASE_LIFETIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* An expiry is no cause for a warning before only this part of the lifetime is left. */

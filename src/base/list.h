@@ -6,7 +6,6 @@
 #ifndef KITH_BASE_LIST_H
 #define KITH_BASE_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct kith_link {

@@ -5,7 +5,6 @@
 #define KITH_BASE_LISTENING_H
 
 #include "base/time.h"
-#include <stdbool.h>
 
 enum kith_listening {
 	KITH_LISTENING_UNKNOWN, /* the sockets prove nothing, so the service counts as working */

@@ -9,7 +9,6 @@
 #define KITH_BASE_MAP_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 #define KITH_MAP_NONE UINT32_MAX
 enum {

@@ -6,7 +6,6 @@
 #define KITH_BASE_MEM_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 /* C's realloc and free. */
 extern const struct kith_alloc kith_alloc_libc;

@@ -9,7 +9,6 @@
 #define KITH_BASE_SLAB_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { KITH_SLAB_CHUNK = 64 };
 

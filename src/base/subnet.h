@@ -4,7 +4,6 @@
 #define KITH_BASE_SUBNET_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_subnet {
 	struct kith_addr addr;

@@ -8,7 +8,6 @@
 #define KITH_BASE_TEXT_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_text {
 	char *buf; /* borrowed */

@@ -7,7 +7,6 @@
 #include "base/rng.h"
 #include "base/text.h"
 
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 

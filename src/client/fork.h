@@ -9,7 +9,6 @@
 #ifndef KITH_CLIENT_FORK_H
 #define KITH_CLIENT_FORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct kith_client;

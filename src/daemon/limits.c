@@ -40,7 +40,7 @@ static const struct {
 	WATCHED(X)
 #undef X
 };
-_Static_assert(sizeof(rows) / sizeof(*rows) == KITH_LIMITS_WATCHED, "each row needs a watch");
+static_assert(sizeof(rows) / sizeof(*rows) == KITH_LIMITS_WATCHED, "each row needs a watch");
 
 static void watch(struct kith_daemon *d, size_t row, uint64_t count)
 {

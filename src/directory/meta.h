@@ -10,7 +10,6 @@
 
 #include "base/checked_tags.h"
 #include "base/external.h"
-#include <stdbool.h>
 
 enum { KITH_META_KEYS_MAX = 128 };
 

@@ -8,7 +8,6 @@
 #ifndef KITH_DIRECTORY_RANKED_H
 #define KITH_DIRECTORY_RANKED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { KITH_RANKED_NUMBER_MAX = INT32_MAX };

@@ -5,7 +5,6 @@
 
 #include <curl/curl.h>
 #include <limits.h>
-#include <stdbool.h>
 
 #if !CURL_AT_LEAST_VERSION(7, 78, 0)
 #define CURLU_ALLOW_SPACE 0 /* these versions always allow spaces */

@@ -2,7 +2,6 @@
 #include "fetch/grpc.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

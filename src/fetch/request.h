@@ -3,7 +3,6 @@
 #ifndef KITH_FETCH_REQUEST_H
 #define KITH_FETCH_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum kith_fetch_kind { KITH_FETCH_HTTP, KITH_FETCH_GRPC, KITH_FETCH_HANDSHAKE };

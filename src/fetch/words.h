@@ -24,7 +24,6 @@
 #define KITH_FETCH_WORDS_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <unistd.h>
 
 enum {

@@ -12,7 +12,6 @@
 #define KITH_FILES_DISK_H
 
 #include "files/report.h"
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum kith_file_result {

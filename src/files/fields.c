@@ -142,7 +142,7 @@ const char *kith_field_key(void *place, const char *value, bool)
 
 const char *kith_field_name(void *place, const char *value, bool)
 {
-	_Static_assert(KITH_CLUSTER_NAME_MAX == KITH_NAME_MAX, "one taker for both");
+	static_assert(KITH_CLUSTER_NAME_MAX == KITH_NAME_MAX, "one taker for both");
 	if (!kith_name_is_valid(value, KITH_NAME_MAX))
 		return "invalid name: use 1 to 63 of a-z, 0-9, '.' and '-', starting with a letter or "
 		       "digit";

@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "files/disk.h"
 #include "files/seed.h"
-#include <stdbool.h>
 #include <stddef.h>
 
 struct kith_field {

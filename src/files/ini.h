@@ -7,7 +7,6 @@
 #define KITH_FILES_INI_H
 
 #include "files/report.h"
-#include <stdbool.h>
 
 enum { KITH_INI_LINE_MAX = 4096, KITH_INI_SECTION_MAX = 48 };
 

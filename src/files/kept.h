@@ -12,7 +12,6 @@
 
 #include "files/disk.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 /* First lines, each the kind of the file and its version. */
 #define KITH_KEPT_NODE "kith-kept 1\n"

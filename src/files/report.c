@@ -2,7 +2,6 @@
 #include "files/report.h"
 #include "base/escape.h"
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

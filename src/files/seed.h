@@ -7,7 +7,6 @@
 #define KITH_FILES_SEED_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum {
 	KITH_PORT_DEFAULT = 5484, /* gossip, UDP and TCP */

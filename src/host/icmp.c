@@ -37,7 +37,7 @@ bool kith_icmp_drain(int fd, struct kith_node *node)
 	bool any = false;
 
 	for (;;) {
-		_Alignas(struct cmsghdr) char control[512];
+		alignas(struct cmsghdr) char control[512];
 		struct sockaddr_storage to = {0};
 		uint8_t quoted[KITH_DATAGRAM_MAX];
 		struct iovec piece = {quoted, sizeof quoted};

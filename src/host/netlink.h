@@ -4,7 +4,6 @@
 #define KITH_HOST_NETLINK_H
 
 #include <linux/netlink.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

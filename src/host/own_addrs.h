@@ -4,7 +4,6 @@
 #define KITH_HOST_OWN_ADDRS_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 /* Listing thousands takes milliseconds, so the questions share one list. Starts as all zeros. */
 struct kith_own_addrs {

@@ -86,7 +86,7 @@ int kith_revocation_sign(const struct kith_mid *target, uint32_t until, int64_t 
 	size_t len;
 	int error;
 
-	_Static_assert((int)KITH_REVOCATION_SIZE == (int)KITH_REVOCATION_LEN, "the record as it is");
+	static_assert((int)KITH_REVOCATION_SIZE == (int)KITH_REVOCATION_LEN, "the record as it is");
 	if (target == NULL || out == NULL || !can_sign(authority_seed, unix_ms, cluster))
 		return KITH_EINVAL;
 	r.target = *target;
@@ -123,7 +123,7 @@ int kith_retirement_sign(const uint8_t key[KITH_KEY_LEN], const uint8_t heir[KIT
 	size_t len;
 	int error;
 
-	_Static_assert((int)KITH_RETIREMENT_SIZE == (int)KITH_REVOCATION_HEIR_LEN, "the longer one");
+	static_assert((int)KITH_RETIREMENT_SIZE == (int)KITH_REVOCATION_HEIR_LEN, "the longer one");
 	if (key == NULL || out == NULL || out_len == NULL || !can_sign(authority_seed, unix_ms, cluster))
 		return KITH_EINVAL;
 	kith_authority_id(r.target.b, key);

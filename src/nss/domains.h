@@ -6,7 +6,6 @@
 #ifndef KITH_NSS_DOMAINS_H
 #define KITH_NSS_DOMAINS_H
 
-#include <stdbool.h>
 #include <sys/un.h>
 
 /* Returns the address of kithd's DNS socket. */

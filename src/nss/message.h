@@ -6,7 +6,6 @@
 #ifndef KITH_NSS_MESSAGE_H
 #define KITH_NSS_MESSAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

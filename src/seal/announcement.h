@@ -7,7 +7,6 @@
 #define KITH_SEAL_ANNOUNCEMENT_H
 
 #include "seal/identity.h"
-#include <stdbool.h>
 
 enum {
 	KITH_KEY_DIGEST_LEN = 16,

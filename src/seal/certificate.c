@@ -4,12 +4,11 @@
 #include "base/cur.h"
 #include "base/glob.h"
 #include "base/text.h"
-#include <stdbool.h>
 #include <string.h>
 
 enum { VERSION = 1 };
 
-_Static_assert(62 + 1 + KITH_NAME_MAX + 1 + KITH_ZONE_MAX + 1 + KITH_ROLES_MAX + KITH_SIG_LEN ==
+static_assert(62 + 1 + KITH_NAME_MAX + 1 + KITH_ZONE_MAX + 1 + KITH_ROLES_MAX + KITH_SIG_LEN ==
 		       KITH_CERTIFICATE_MAX,
 	       "the fields at their longest fill the certificate");
 

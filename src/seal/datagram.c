@@ -16,9 +16,9 @@ enum {
 	INTRO_PLAIN_MAX = KITH_INTRO_SEALED_MAX - TAG_LEN
 };
 
-_Static_assert(HEAD_LEN + TAG_LEN == KITH_DATA_OVERHEAD, "DATA is header, ciphertext, tag");
-_Static_assert(crypto_aead_xchacha20poly1305_ietf_KEYBYTES == 32, "keys are 32 bytes");
-_Static_assert(INTRO_NONCE + NONCE_LEN == HEAD_LEN, "the nonce ends INTRO's header");
+static_assert(HEAD_LEN + TAG_LEN == KITH_DATA_OVERHEAD, "DATA is header, ciphertext, tag");
+static_assert(crypto_aead_xchacha20poly1305_ietf_KEYBYTES == 32, "keys are 32 bytes");
+static_assert(INTRO_NONCE + NONCE_LEN == HEAD_LEN, "the nonce ends INTRO's header");
 
 void kith_gate_make(struct kith_gate *g, const uint8_t cluster_key[KITH_KEY_LEN],
 		    const struct kith_cid *cid)

@@ -4,9 +4,9 @@
 #include <sodium.h>
 #include <string.h>
 
-_Static_assert(crypto_generichash_blake2b_PERSONALBYTES == 16, "a label is 16 bytes");
-_Static_assert(crypto_generichash_blake2b_BYTES_MAX == 64, "n and the key are at most 64 bytes");
-_Static_assert(crypto_generichash_blake2b_KEYBYTES_MAX == 64, "n and the key are at most 64 bytes");
+static_assert(crypto_generichash_blake2b_PERSONALBYTES == 16, "a label is 16 bytes");
+static_assert(crypto_generichash_blake2b_BYTES_MAX == 64, "n and the key are at most 64 bytes");
+static_assert(crypto_generichash_blake2b_KEYBYTES_MAX == 64, "n and the key are at most 64 bytes");
 
 int kith_seal_init(void)
 {

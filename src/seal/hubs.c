@@ -4,7 +4,7 @@
 #include "base/cur.h"
 #include <string.h>
 
-_Static_assert((int)KITH_HUB_LIST_SIG == (int)KITH_SIG_LEN, "the layout has room for a signature");
+static_assert((int)KITH_HUB_LIST_SIG == (int)KITH_SIG_LEN, "the layout has room for a signature");
 
 bool kith_hub_list_sign(struct kith_hub_list *l, const struct kith_identity *signer,
 			const struct kith_cid *cid, uint64_t number, const char *seeds)

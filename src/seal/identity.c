@@ -6,10 +6,10 @@
 
 enum { PREFIX_LEN = KITH_LABEL_LEN + sizeof(struct kith_cid) };
 
-_Static_assert(crypto_sign_BYTES == KITH_SIG_LEN, "Ed25519 signature");
-_Static_assert(crypto_sign_SEEDBYTES == KITH_KEY_LEN, "Ed25519 seed");
-_Static_assert(crypto_sign_PUBLICKEYBYTES == KITH_KEY_LEN, "Ed25519 public key");
-_Static_assert(crypto_sign_SECRETKEYBYTES == 64, "Ed25519 secret key");
+static_assert(crypto_sign_BYTES == KITH_SIG_LEN, "Ed25519 signature");
+static_assert(crypto_sign_SEEDBYTES == KITH_KEY_LEN, "Ed25519 seed");
+static_assert(crypto_sign_PUBLICKEYBYTES == KITH_KEY_LEN, "Ed25519 public key");
+static_assert(crypto_sign_SECRETKEYBYTES == 64, "Ed25519 secret key");
 
 int kith_identity_init(struct kith_identity *id, const uint8_t seed[KITH_KEY_LEN])
 {

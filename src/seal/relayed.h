@@ -10,7 +10,6 @@
 #define KITH_SEAL_RELAYED_H
 
 #include "seal/session.h"
-#include <stdbool.h>
 
 enum { KITH_RELAYED_SIV_LEN = 16 };
 

@@ -8,7 +8,7 @@ enum { DRAW_LEN_MAX = 128 };
 
 void kith_secret_init(struct kith_secret *s, const uint8_t seed[32])
 {
-	_Static_assert(randombytes_SEEDBYTES == sizeof(s->seed), "the stream's key is the seed");
+	static_assert(randombytes_SEEDBYTES == sizeof(s->seed), "the stream's key is the seed");
 	memcpy(s->seed, seed, sizeof(s->seed));
 }
 

@@ -2,16 +2,15 @@
 #include "seal/session.h"
 #include "base/check.h"
 #include <sodium.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define CTR_END (UINT64_C(1) << 63) /* counters from here on are refused */
 
 enum { WINDOW_BITS = 256, WORD_BITS = 64, WORDS = WINDOW_BITS / WORD_BITS };
 
-_Static_assert(sizeof(((struct kith_window *)0)->map) * 8 == WINDOW_BITS, "one bit a counter");
-_Static_assert(sizeof(struct kith_pair) == 104, "a slot for each of 10,000 members");
-_Static_assert(crypto_scalarmult_BYTES == 32 && crypto_scalarmult_SCALARBYTES == 32, "X25519");
+static_assert(sizeof(((struct kith_window *)0)->map) * 8 == WINDOW_BITS, "one bit a counter");
+static_assert(sizeof(struct kith_pair) == 104, "a slot for each of 10,000 members");
+static_assert(crypto_scalarmult_BYTES == 32 && crypto_scalarmult_SCALARBYTES == 32, "X25519");
 
 void kith_session_new(struct kith_session *s, struct kith_secret *secret,
 		      const struct kith_cid *cid, const struct kith_mid *own)

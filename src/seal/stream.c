@@ -27,14 +27,14 @@ enum step {
 	STEP_M3_VERIFIED /* the responder is ready */
 };
 
-_Static_assert(HEAD_LEN + 32 + TAG_LEN == KITH_M1_LEN, "m1 is header, sealed key, tag");
-_Static_assert(FRAME_LEN_LEN + FRAME_SEAL_LEN == KITH_FRAME_OVERHEAD, "frame overhead");
-_Static_assert(crypto_secretstream_xchacha20poly1305_HEADERBYTES == KITH_CHANNEL_HEADER_LEN,
+static_assert(HEAD_LEN + 32 + TAG_LEN == KITH_M1_LEN, "m1 is header, sealed key, tag");
+static_assert(FRAME_LEN_LEN + FRAME_SEAL_LEN == KITH_FRAME_OVERHEAD, "frame overhead");
+static_assert(crypto_secretstream_xchacha20poly1305_HEADERBYTES == KITH_CHANNEL_HEADER_LEN,
 	       "header of a direction");
-_Static_assert(sizeof(crypto_secretstream_xchacha20poly1305_state) <=
+static_assert(sizeof(crypto_secretstream_xchacha20poly1305_state) <=
 		       sizeof(((struct kith_channel *)0)->push),
 	       "a channel has room for libsodium's state");
-_Static_assert(_Alignof(crypto_secretstream_xchacha20poly1305_state) == 1,
+static_assert(alignof(crypto_secretstream_xchacha20poly1305_state) == 1,
 	       "the state may lie at any address");
 
 /* --- pieces ----------------------------------------------------------------------------------- */

@@ -29,7 +29,6 @@
 #include "seal/datagram.h"
 #include "seal/identity.h"
 #include <kith/trust.h>
-#include <stdbool.h>
 
 enum {
 	KITH_M1_LEN = 76,

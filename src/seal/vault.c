@@ -2,14 +2,13 @@
 #include "seal/vault.h"
 #include "base/check.h"
 #include <sodium.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { HEAD = 2 + KITH_VAULT_SALT };
 
-_Static_assert(KITH_VAULT_LEN == HEAD + KITH_KEY_LEN + crypto_aead_xchacha20poly1305_ietf_ABYTES,
+static_assert(KITH_VAULT_LEN == HEAD + KITH_KEY_LEN + crypto_aead_xchacha20poly1305_ietf_ABYTES,
 	       "the drawing in vault.h");
-_Static_assert(KITH_VAULT_SALT == crypto_pwhash_SALTBYTES, "as argon2id wants it");
+static_assert(KITH_VAULT_SALT == crypto_pwhash_SALTBYTES, "as argon2id wants it");
 
 static const uint8_t nonce[crypto_aead_xchacha20poly1305_ietf_NPUBBYTES];
 

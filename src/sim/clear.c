@@ -55,7 +55,7 @@ struct clear_hash {
 	struct mix m;
 	uint64_t out_len;
 };
-_Static_assert(sizeof(struct clear_hash) <= sizeof(crypto_generichash_blake2b_state), "it has room");
+static_assert(sizeof(struct clear_hash) <= sizeof(crypto_generichash_blake2b_state), "it has room");
 
 #define WRAP(name) __wrap_##name
 #define REAL(name) __real_##name
@@ -284,7 +284,7 @@ struct clear_stream {
 	uint8_t key[32];
 	uint8_t counter[8];
 };
-_Static_assert(sizeof(struct clear_stream) <= sizeof(stream_state), "it has room");
+static_assert(sizeof(struct clear_stream) <= sizeof(stream_state), "it has room");
 
 int REAL(crypto_secretstream_xchacha20poly1305_init_pull)(stream_state *state,
 							  const unsigned char *header,

@@ -14,8 +14,6 @@
 #ifndef KITH_SIM_CLEAR_H
 #define KITH_SIM_CLEAR_H
 
-#include <stdbool.h>
-
 /* From now on, for all nodes of this process; before the first one is made. At the start: real. */
 void clear_set(bool clear);
 

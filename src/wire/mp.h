@@ -11,7 +11,6 @@
 #define KITH_WIRE_MP_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_mp_in {
 	struct kith_bytes bytes; /* borrowed */

@@ -19,7 +19,6 @@
 
 #include "wire/mp.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 #define KITH_MSGS(X) \
 	X(PING, ping, 1, "nR", "is the receiver there? my root digest") \

@@ -6,7 +6,7 @@
 #include <string.h>
 
 enum { OWNER = 1, EPOCH = 9, SEQ = 13, SUBJECT = 17, TARGET_SEQ = 25, SUSPICION_KIND = 29 };
-_Static_assert((int)KITH_SERVICE_KEY == (int)KITH_RECORD_ID_PREFIX, "an id holds the whole key");
+static_assert((int)KITH_SERVICE_KEY == (int)KITH_RECORD_ID_PREFIX, "an id holds the whole key");
 
 size_t kith_record_id_len(uint8_t kind)
 {

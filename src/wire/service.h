@@ -21,7 +21,6 @@
 #define KITH_WIRE_SERVICE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { KITH_SERVICE_KEY = 8 };
 enum kith_service_flag {

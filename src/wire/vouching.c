@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include <string.h>
 
-_Static_assert(KITH_RECORD_HEAD + 38 + 1 + KITH_SCOPE_NAME_MAX + 1 + KITH_ZONE_MAX + 1 +
+static_assert(KITH_RECORD_HEAD + 38 + 1 + KITH_SCOPE_NAME_MAX + 1 + KITH_ZONE_MAX + 1 +
 			       KITH_SCOPE_SERVICES_MAX + KITH_RECORD_SIG == KITH_VOUCHING_MAX,
 	       "the fields at their longest fill it");
 

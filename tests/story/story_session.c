@@ -20,7 +20,7 @@ struct machine {
 	uint32_t host;
 	size_t used, used_then;
 	uint64_t last_stream;
-	_Alignas(MACHINE_LINE) uint8_t memory[MACHINE_MEMORY];
+	alignas(MACHINE_LINE) uint8_t memory[MACHINE_MEMORY];
 	uint8_t snapshot[MACHINE_MEMORY];
 };
 static struct machine machine;

@@ -12,7 +12,6 @@
 #define KITH_TEST_DNS_CLIENT_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { DNS_A = 1, DNS_NS = 2, DNS_CNAME = 5, DNS_SOA = 6, DNS_PTR = 12, DNS_MX = 15, DNS_TXT = 16,
        DNS_AAAA = 28, DNS_SRV = 33, DNS_DS = 43, DNS_HTTPS = 65, DNS_IXFR = 251, DNS_AXFR = 252,

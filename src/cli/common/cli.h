@@ -15,7 +15,6 @@
 #include "query/codec/calls.h"
 
 #include <kith/types.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /* What the exit codes of calls.h mean. Columns: name, number, meaning; kith(1) says the same. */

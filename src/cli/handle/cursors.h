@@ -12,7 +12,6 @@
 #define KITH_CLI_HANDLE_CURSORS_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum {
 	KITH_CURSOR_LEN = 32,

@@ -4,7 +4,6 @@
 #define KITH_CLI_HANDLE_HANDLERS_H
 
 #include "files/report.h"
-#include <stdbool.h>
 
 enum {
 	KITH_HANDLERS_MAX = 64, /* each uses two of kithd's 256 connections */

@@ -5,7 +5,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 extern volatile sig_atomic_t kith_got_stop;   /* SIGTERM or SIGINT */

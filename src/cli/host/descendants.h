@@ -4,7 +4,6 @@
 #ifndef KITH_CLI_DESCENDANTS_H
 #define KITH_CLI_DESCENDANTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

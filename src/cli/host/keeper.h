@@ -15,7 +15,6 @@
 #ifndef KITH_CLI_KEEPER_H
 #define KITH_CLI_KEEPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

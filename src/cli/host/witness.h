@@ -18,7 +18,6 @@
 #define KITH_CLI_WITNESS_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { KITH_WITNESS_ANSWER_MS = 2000 }; /* a stopped witness cannot answer */

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 
-_Static_assert((int)KITH_RELAYED_SIV_LEN == KITH_ENVELOPE_SIV_LEN, "an envelope holds the IV");
+static_assert((int)KITH_RELAYED_SIV_LEN == KITH_ENVELOPE_SIV_LEN, "an envelope holds the IV");
 
 /* Moves the secret fields into one text. Returns its length, or 0 if they do not fit. */
 static size_t gather(struct kith_envelope *e, struct kith_sealed_storage *storage)

@@ -15,7 +15,6 @@
 #ifndef KITH_CORE_ACCUSE_H
 #define KITH_CORE_ACCUSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct kith_node;

@@ -22,7 +22,6 @@
 #include "core/detector/timeout.h"
 #include "core/transport/gossip.h"
 #include <kith/types.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct kith_node;

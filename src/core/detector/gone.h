@@ -11,7 +11,6 @@
 #define KITH_CORE_GONE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_msg;
 struct kith_node;

@@ -11,7 +11,6 @@
 #ifndef KITH_CORE_HELPER_H
 #define KITH_CORE_HELPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct kith_node;

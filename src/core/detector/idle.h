@@ -12,7 +12,6 @@
 
 #include "core/runtime/limits.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_stream;

@@ -5,8 +5,6 @@
 #ifndef KITH_CORE_OBITUARY_H
 #define KITH_CORE_OBITUARY_H
 
-#include <stdbool.h>
-
 struct kith_node;
 struct kith_packet;
 struct kith_peer;

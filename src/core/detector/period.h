@@ -10,7 +10,6 @@
 #define KITH_CORE_PERIOD_H
 
 #include "core/runtime/timer.h"
-#include <stdbool.h>
 
 struct kith_node;
 

@@ -9,7 +9,6 @@
 #ifndef KITH_CORE_REACH_H
 #define KITH_CORE_REACH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct kith_msg;

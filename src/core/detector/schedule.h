@@ -11,7 +11,6 @@
 #define KITH_CORE_SCHEDULE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_peer;

@@ -7,7 +7,6 @@
 #define KITH_CORE_SEARCH_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_peer;

@@ -14,7 +14,6 @@
 
 #include "core/detector/rounds.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_case;

@@ -12,7 +12,6 @@
 #define KITH_CORE_VERDICTS_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_msg;
 struct kith_node;

@@ -7,7 +7,6 @@
 #define KITH_CORE_STORE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_member_fact;
 struct kith_node;

@@ -18,7 +18,6 @@
 
 #include "core/runtime/limits.h"
 #include <kith/kith.h>
-#include <stdbool.h>
 
 struct kith_node;
 

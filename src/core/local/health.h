@@ -6,7 +6,6 @@
 #ifndef KITH_CORE_HEALTH_H
 #define KITH_CORE_HEALTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct kith_node;

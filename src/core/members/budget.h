@@ -14,7 +14,6 @@
 
 #include "core/runtime/timer.h"
 #include <kith/types.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct kith_node;

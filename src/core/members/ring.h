@@ -14,7 +14,6 @@
 #include "core/members/zone.h"
 #include "core/runtime/limits.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_peer;

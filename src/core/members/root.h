@@ -10,7 +10,6 @@
 #define KITH_CORE_ROOT_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_peer;

@@ -22,7 +22,6 @@
 #include "core/members/rtt.h"
 #include "core/runtime/limits.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_peer;

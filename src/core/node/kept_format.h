@@ -19,12 +19,12 @@ enum { FLAG_LATER_ADDRESS = 1 << 4, FLAG_PATH_OPEN = 1 << 7 }; /* of a member, w
  * takes the row for a lost address of great age, and drops it. */
 enum { ROW_NAT = 1 << 7, ROW_ALONE = 1 << 0, ROW_MARKED = 1 << 1, ROW_SETTLED = 1 << 2 };
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5, FORMER = 6 };
-_Static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
-		       KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
-	       "statuses are kept by their numbers");
+static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
+		      KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,
+	      "statuses are kept by their numbers");
 
-_Static_assert(KITH_KEPT_HEAD + (KITH_LOST_MAX + 1) * 24 + KITH_KEPT_MAC <= KITH_KEPT_MAX,
-	       "a mark fits");
+static_assert(KITH_KEPT_HEAD + (KITH_LOST_MAX + 1) * 24 + KITH_KEPT_MAC <= KITH_KEPT_MAX,
+	      "a mark fits");
 
 static inline void make_mac(const struct kith_node *n, const uint8_t *p, size_t len,
 			    uint8_t mac[KITH_KEPT_MAC])

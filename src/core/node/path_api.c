@@ -2,8 +2,8 @@
 /* The functions of <kith/path.h>. */
 #include "core/node/node.h"
 
-_Static_assert(KITH_GREETING_NUMBER + KITH_GREETING_NUMBERS <= KITH_GOSSIP_PORT_NUMBER,
-	       "an ack answers a greeting or a port ping, never both");
+static_assert(KITH_GREETING_NUMBER + KITH_GREETING_NUMBERS <= KITH_GOSSIP_PORT_NUMBER,
+	      "an ack answers a greeting or a port ping, never both");
 
 int kith_node_port_ping(struct kith_node *n, kith_us now, const struct kith_mid *mid,
 			enum kith_port port, struct kith_port_ping *ping)

@@ -4,8 +4,8 @@
 #include <kith/rotation.h>
 #include <string.h>
 
-_Static_assert((int)KITH_KEYRING_MAX <= (int)KITH_ROTATION_STATE_MAX,
-	       "the host has room for the state");
+static_assert((int)KITH_KEYRING_MAX <= (int)KITH_ROTATION_STATE_MAX,
+	      "the host has room for the state");
 
 void kith_node_rotation(const struct kith_node *n, struct kith_key_rotation *r)
 {

@@ -7,7 +7,6 @@
 #define KITH_CORE_BUCKET_H
 
 #include "base/time.h"
-#include <stdbool.h>
 
 struct kith_bucket {
 	kith_us full_at; /* when it would be full again; in the past = full */

@@ -16,7 +16,6 @@
 
 #include "core/runtime/limits.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 

@@ -130,7 +130,7 @@ void kith_compare_question(const struct kith_node *n, const struct kith_question
 	struct kith_msg *m = &out->m;
 	uint32_t at, to;
 
-	_Static_assert(KITH_RANGE_PARTS * 8 <= sizeof(out->blob), "room for either");
+	static_assert(KITH_RANGE_PARTS * 8 <= sizeof(out->blob), "room for either");
 	out->lo = r->lo;
 	out->hi = kith_range_last(r);
 	memset(m, 0, offsetof(struct kith_msg, items));

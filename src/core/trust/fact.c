@@ -179,7 +179,7 @@ static struct kith_service_record *service_copy(struct kith_node *n, struct kith
 {
 	struct kith_service_record *s = fact_new(n, sizeof(*s), raw);
 
-	_Static_assert(KITH_PARTS_WHOLE <= UINT16_MAX, "body_len has room");
+	static_assert(KITH_PARTS_WHOLE <= UINT16_MAX, "body_len has room");
 	if (s == NULL)
 		return NULL;
 	memcpy(s->key, body->key, sizeof(s->key));

@@ -19,7 +19,6 @@
 #include "base/map.h"
 #include "base/slab.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 

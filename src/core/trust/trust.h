@@ -16,7 +16,6 @@
 #include "core/runtime/limits.h"
 #include "core/trust/fact.h"
 #include "seal/stream.h"
-#include <stdbool.h>
 
 struct kith_authority_record;
 

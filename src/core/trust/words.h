@@ -29,7 +29,7 @@ struct kith_word_key {
 	struct kith_mid by;     /* the id of the authority that says it */
 	struct kith_mid heir;   /* REVOKE of an authority: for whom it is still vouching; or zero */
 };
-_Static_assert(sizeof(struct kith_word_key) == 49, "there are no bytes between");
+static_assert(sizeof(struct kith_word_key) == 49, "there are no bytes between");
 
 struct kith_authority_record {
 	struct kith_word_key key;

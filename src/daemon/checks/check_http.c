@@ -85,7 +85,7 @@ static bool send_job(const struct kith_http_checker *h, struct kith_job *job)
 	char packet[KITH_FETCH_REQUEST_MAX];
 	struct kith_text t;
 
-	_Static_assert(sizeof job->check < sizeof packet, "a request holds a whole check");
+	static_assert(sizeof job->check < sizeof packet, "a request holds a whole check");
 	kith_text_init(&t, packet, sizeof packet);
 	write_request(&t, job->token, &job->check);
 	job->is_sent = send(h->io.fd, packet, t.len, MSG_NOSIGNAL) == (ssize_t)t.len;

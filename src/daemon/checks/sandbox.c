@@ -2,7 +2,6 @@
 /* A command shares kithd's sandbox, so kithd tests each restriction on itself before it blames it. */
 #include "daemon/checks/sandbox.h"
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,6 @@
 #ifndef KITH_DAEMON_SANDBOX_H
 #define KITH_DAEMON_SANDBOX_H
 
-#include <stdbool.h>
-
 /* Returns the restriction that the failed command met and its cure, short enough for a service's
  * note. Returns NULL unless the command shows the symptom of a restriction that is in force. */
 const char *kith_sandbox_explain(const char *command, const char *output);

@@ -4,7 +4,6 @@
 #define KITH_DAEMON_SPAWN_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Its standard input, output and errors; -1: nothing there. 0, or an error of errno. */

@@ -32,7 +32,7 @@ const struct kith_option kith_options[KITH_OPTION_COUNT] = {
 #define OF_SWITCH .type = KITH_TYPE_WORD, .words = "no yes"
 #define OF_HEALTH .type = KITH_TYPE_WORD, .words = "passing warning critical"
 
-_Static_assert((int)KITH_FIELD_VALUES_MAX <= (int)KITH_OPTION_VALUES_MAX, "a setting holds all values");
+static_assert((int)KITH_FIELD_VALUES_MAX <= (int)KITH_OPTION_VALUES_MAX, "a setting holds all values");
 
 const struct kith_option kith_service_options[KITH_FIELD_COUNT] = {
 #define X(id, arg, type, least_, greatest_, setting, most_, preset_, use, flag, value, kinds, help_) \

@@ -21,10 +21,10 @@ enum kith_fd_share {
 	KITH_FDS_LOOKUPS = 8 /* names that one resolver looks up at a time */
 };
 
-_Static_assert(1024 / KITH_FDS_HTTP + 2 * 1024 / KITH_FDS_HTTP_APPS + 2 * 1024 / KITH_FDS_DNS_TCP +
-			       1024 / KITH_FDS_DNS_FORWARD + 1024 / KITH_FDS_DNS_REPEATS <
-		       1024,
-	       "HTTP and DNS together must leave descriptors over");
+static_assert(1024 / KITH_FDS_HTTP + 2 * 1024 / KITH_FDS_HTTP_APPS + 2 * 1024 / KITH_FDS_DNS_TCP +
+			      1024 / KITH_FDS_DNS_FORWARD + 1024 / KITH_FDS_DNS_REPEATS <
+		      1024,
+	      "HTTP and DNS together must leave descriptors over");
 
 /* Returns the share of the present limit, but no more than `most`. */
 static inline uint32_t kith_fds_of(enum kith_fd_share share, uint32_t most)

@@ -12,7 +12,6 @@
 #define KITH_DAEMON_DNS_EXCHANGE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct ev_loop;
 struct kith_dns_exchange;

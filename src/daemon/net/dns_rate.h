@@ -12,7 +12,6 @@
 #define KITH_DAEMON_DNS_RATE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { KITH_DNS_RATE_BITS = 12 };
 

@@ -11,7 +11,6 @@
 #define KITH_DAEMON_HANDOVER_H
 
 #include <ev.h>
-#include <stdbool.h>
 
 /* Call before reading a listener. Returns true if its clients must wait, and then stops `io`. */
 bool kith_handover_defers(struct ev_loop *loop, ev_io *io);

@@ -13,7 +13,6 @@
 
 #include "daemon/runtime/log_ids.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum kith_log_level { KITH_LOG_ERROR, KITH_LOG_WARN, KITH_LOG_INFO, KITH_LOG_DEBUG };
 enum kith_log_format { KITH_LOG_AUTO, KITH_LOG_JOURNAL, KITH_LOG_TEXT, KITH_LOG_JSON };

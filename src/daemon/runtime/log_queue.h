@@ -7,7 +7,6 @@
 #ifndef KITH_DAEMON_LOG_QUEUE_H
 #define KITH_DAEMON_LOG_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,7 +16,7 @@ enum { BARRIER_MS = 5000 };
 
 static bool send_state(int to, const char *state, int passed)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof passed)] = {0};
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof passed)] = {0};
 	struct iovec text = {(void *)(uintptr_t)state, strlen(state)};
 	struct msghdr m = {.msg_iov = &text, .msg_iovlen = 1};
 

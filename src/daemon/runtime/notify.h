@@ -6,8 +6,6 @@
 #ifndef KITH_DAEMON_NOTIFY_H
 #define KITH_DAEMON_NOTIFY_H
 
-#include <stdbool.h>
-
 /* Sends a state such as "READY=1". */
 void kith_notify(const char *state);
 /* Sends a state with a copy of a descriptor. Returns false if it was not sent. */

@@ -14,7 +14,7 @@ static const struct {
 #undef X
 };
 
-_Static_assert((int)KITH_SEED_JOINED == (int)KITH_CALL_SEED_JOINED &&
+static_assert((int)KITH_SEED_JOINED == (int)KITH_CALL_SEED_JOINED &&
 		       (int)KITH_SEED_OVERFLOW == (int)KITH_CALL_SEED_OVERFLOW,
 	       "the words of calls.h begin with the node's results, in their order");
 

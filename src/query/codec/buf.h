@@ -8,7 +8,6 @@
 #define KITH_QUERY_BUF_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_buf {
 	uint8_t *p; /* owned */

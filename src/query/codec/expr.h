@@ -36,7 +36,6 @@
 #include "query/codec/pattern.h"
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum kith_expr_kind {
 	KITH_EXPR_TEXT,   /* compared part by part, numbers as numbers: 0.9.1 < 0.10.0 */

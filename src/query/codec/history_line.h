@@ -10,7 +10,6 @@
 #define KITH_QUERY_HISTORY_LINE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 #define KITH_HISTORY_FIELDS(X)                                                                     \
 	X(kind)	 /* "member", "service", "failover", "change", "daemon" */                         \

@@ -18,7 +18,6 @@
 #include "query/codec/limits.h"
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 /* One state: what it takes, and where it goes on. */
 struct kith_pattern_step {

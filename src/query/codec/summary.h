@@ -9,7 +9,6 @@
 #define KITH_QUERY_CODEC_SUMMARY_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 /* No handler gets a name with this prefix. */
 #define KITH_SUMMARY_QUERY "_serf_kith-status"

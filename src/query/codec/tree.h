@@ -16,7 +16,6 @@
 
 #include "base/bytes.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_tree;
 

@@ -3,7 +3,6 @@
 #ifndef KITH_QUERY_UTF8_H
 #define KITH_QUERY_UTF8_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,8 +13,6 @@
 #ifndef KITH_QUERY_CHECK_TARGET_H
 #define KITH_QUERY_CHECK_TARGET_H
 
-#include <stdbool.h>
-
 /* [HOST:]PORT; after a colon, the port may be a name such as "ssh". */
 bool kith_target_fit_tcp(char *target);
 /* The same, optionally followed by /SERVICE. */

@@ -8,7 +8,6 @@
 #define KITH_SIM_ALLOC_FAIL_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct alloc_fail {
 	uint64_t requests; /* since init: calls that asked for memory */

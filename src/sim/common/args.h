@@ -7,7 +7,6 @@
 #define KITH_SIM_ARGS_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { SIM_FLAGS_MAX = 40 };
 

@@ -7,7 +7,6 @@
 #define KITH_SIM_ROOM_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum {
 	ROOM_ASKED_FROM = 1000, /* hosts; fewer fit anywhere */

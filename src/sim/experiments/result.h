@@ -8,7 +8,6 @@
 #define KITH_SIM_RESULT_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum { SIM_COLUMNS_MAX = 16 };
 

@@ -8,7 +8,6 @@
 #ifndef KITH_SIM_GRID_H
 #define KITH_SIM_GRID_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define GRID_EVENTS(X)                                                                             \

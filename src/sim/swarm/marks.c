@@ -59,8 +59,8 @@ enum {
 	STATUSES = FAULTS + COUNT(faults),
 	ALL = STATUSES + KITH_STATUS_COUNT * KITH_STATUS_COUNT
 };
-_Static_assert((int)ALL <= (int)MARKS_MAX, "a place for every mark");
-_Static_assert(sizeof(struct kith_stats) == (COUNT(stats) + COUNT(drops)) * sizeof(uint64_t),
+static_assert((int)ALL <= (int)MARKS_MAX, "a place for every mark");
+static_assert(sizeof(struct kith_stats) == (COUNT(stats) + COUNT(drops)) * sizeof(uint64_t),
 	       "the counters are one array after the other");
 
 static const struct {

@@ -25,7 +25,6 @@
 #define KITH_SIM_BASELINE_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 
 struct kith_node;
 struct kith_peer;

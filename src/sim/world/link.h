@@ -9,7 +9,6 @@
 #define KITH_SIM_LINK_H
 
 #include <kith/types.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { LINKS_MAX = 16 };

@@ -14,7 +14,6 @@
 #include "base/rng.h"
 
 #include <kith/types.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Not zero: code that takes a point in time for a duration breaks at once (Tarantool's trick). */

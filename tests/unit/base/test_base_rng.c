@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/rng.h"
-#include <stdbool.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -3,7 +3,6 @@
 #include "base/rng.h"
 #include <setjmp.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <cmocka.h>

@@ -14,7 +14,7 @@ static struct kith_certificate sender;
 static uint8_t payload[KITH_FORGET_PAYLOAD_LEN];
 static uint64_t event_index;
 
-__typeof__(kith_node_user_event_next) __wrap_kith_node_user_event_next;
+typeof(kith_node_user_event_next) __wrap_kith_node_user_event_next;
 
 int __wrap_kith_node_user_event_next(const struct kith_node *n, uint64_t after,
 				     struct kith_broadcast *e)

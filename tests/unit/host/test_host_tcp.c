@@ -26,11 +26,11 @@ static struct world {
 	bool is_reseeded; /* since the last input */
 } w;
 
-__typeof__(kith_clock_now) __wrap_kith_clock_now;
-__typeof__(kith_node_reseed) __wrap_kith_node_reseed;
-__typeof__(kith_node_stream) __wrap_kith_node_stream;
-__typeof__(kith_node_stream_data) __wrap_kith_node_stream_data;
-__typeof__(kith_netwatch_connected) __wrap_kith_netwatch_connected;
+typeof(kith_clock_now) __wrap_kith_clock_now;
+typeof(kith_node_reseed) __wrap_kith_node_reseed;
+typeof(kith_node_stream) __wrap_kith_node_stream;
+typeof(kith_node_stream_data) __wrap_kith_node_stream_data;
+typeof(kith_netwatch_connected) __wrap_kith_netwatch_connected;
 
 kith_us __wrap_kith_clock_now(void)
 {

@@ -14,7 +14,7 @@
 
 enum { WORDS_MAX = 1024, TRIES = 3 };
 
-_Static_assert((int)KITH_AUTHORITY_SEALED_LEN == (int)KITH_VAULT_LEN, "the file holds a vault");
+static_assert((int)KITH_AUTHORITY_SEALED_LEN == (int)KITH_VAULT_LEN, "the file holds a vault");
 
 /* --- where it comes from --------------------------------------------------------------------- */
 

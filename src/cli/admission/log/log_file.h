@@ -10,7 +10,6 @@
 
 #include "seal/identity.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
 

@@ -16,7 +16,6 @@
 
 #include "base/subnet.h"
 #include <kith/types.h>
-#include <stdbool.h>
 
 enum {
 	KITH_DNS_NAME_MAX = 255,   /* RFC 1035, with the lengths and the empty label */

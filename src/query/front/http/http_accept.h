@@ -3,8 +3,6 @@
 #ifndef KITH_QUERY_HTTP_ACCEPT_H
 #define KITH_QUERY_HTTP_ACCEPT_H
 
-#include <stdbool.h>
-
 /* Returns true if `accept` names `type` and ranks it above `usual`, the default type. If both are
  * named with equal weight, the first wins. `accept` may be NULL. */
 bool kith_http_prefers(const char *accept, const char *type, const char *usual);
