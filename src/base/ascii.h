@@ -5,6 +5,8 @@
 
 #include "base/bytes.h"
 
+#include <stdckdint.h>
+
 static inline bool kith_is_digit(int c)
 {
 	return c >= '0' && c <= '9';
@@ -32,11 +34,9 @@ static inline size_t kith_decimal_scan(const void *text, size_t len, uint64_t ma
 	size_t count = 0;
 
 	for (; count < len && kith_is_digit(p[count]); count++) {
-		const uint64_t digit = (uint64_t)(p[count] - '0');
-
-		if (digit > max || value > (max - digit) / 10)
+		if (ckd_mul(&value, value, 10) || ckd_add(&value, value, p[count] - '0') ||
+		    value > max)
 			return 0;
-		value = value * 10 + digit;
 	}
 	if (count > 0)
 		*out = value;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "base/mem.h"
 #include "base/check.h"
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,13 +26,11 @@ void *kith_mem_bytes(const struct kith_alloc *a, size_t len)
 
 void *kith_mem_new(const struct kith_alloc *a, size_t n, size_t size)
 {
-	void *p;
+	size_t bytes;
+	void *p = ckd_mul(&bytes, n, size) ? NULL : kith_mem_bytes(a, bytes);
 
-	if (size != 0 && n > SIZE_MAX / size)
-		return NULL;
-	p = kith_mem_bytes(a, n * size);
 	if (p)
-		memset(p, 0, n * size);
+		memset(p, 0, bytes);
 	return p;
 }
 
@@ -50,6 +49,7 @@ bool kith_mem_grow(const struct kith_alloc *a, void **array, uint32_t *room, uin
 		   size_t size)
 {
 	uint32_t had = *room, want;
+	size_t bytes;
 	uint8_t *p;
 
 	KITH_ASSERT(size > 0);
@@ -60,9 +60,9 @@ bool kith_mem_grow(const struct kith_alloc *a, void **array, uint32_t *room, uin
 		want = GROW_FIRST;
 	if (want < need)
 		want = need;
-	if (want > SIZE_MAX / size)
+	if (ckd_mul(&bytes, want, size))
 		return false;
-	p = a->realloc(a->ctx, *array, want * size);
+	p = a->realloc(a->ctx, *array, bytes);
 	if (!p)
 		return false;
 	memset(p + had * size, 0, (want - had) * size);

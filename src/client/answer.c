@@ -15,7 +15,7 @@ enum { BLOCK_SIZE = 320 };
 struct kith_answer_block {
 	struct kith_answer_block *next;
 	size_t used, size;
-	alignas(void *) uint8_t bytes[];
+	alignas(void *) uint8_t bytes[] __attribute__((counted_by(size)));
 };
 
 void kith_row_unref(struct kith_row *t)

@@ -40,7 +40,7 @@ struct kith_listed_member;
 enum kith_when_alone { KITH_ALONE_EMPTY, KITH_ALONE_KEEP, KITH_ALONE_AUTO };
 
 /* The state of a failed member when contact ended. */
-enum kith_memory { KITH_MEMORY_NONE, KITH_MEMORY_UP, KITH_MEMORY_SILENT };
+enum kith_memory : uint8_t { KITH_MEMORY_NONE, KITH_MEMORY_UP, KITH_MEMORY_SILENT };
 
 struct kith_alone_member {
 	struct kith_link link; /* in kith_alone_group.remembered */

@@ -15,7 +15,7 @@ enum {
 		47 + KITH_ANNOUNCED_KEYS_MAX * (KITH_KEY_DIGEST_LEN + 4) + KITH_SIG_LEN
 };
 
-enum kith_key_step { KITH_KEY_ACCEPT = 1, KITH_KEY_SEND, KITH_KEY_DROP };
+enum kith_key_step : uint8_t { KITH_KEY_ACCEPT = 1, KITH_KEY_SEND, KITH_KEY_DROP };
 
 struct kith_announced_key {
 	uint8_t digest[KITH_KEY_DIGEST_LEN];
@@ -23,7 +23,7 @@ struct kith_announced_key {
 };
 
 struct kith_announcement {
-	uint8_t step; /* enum kith_key_step */
+	enum kith_key_step step;
 	uint8_t signer[KITH_KEY_LEN];
 	uint64_t number;
 	uint32_t revocations; /* checksum of those that the cluster had when keys[0] was made */

@@ -45,7 +45,7 @@ struct kith_stored_event {
 	uint32_t from_slot; /* the member that delivered it */
 	bool is_news;	    /* to be forwarded */
 	size_t len;
-	uint8_t raw[];
+	uint8_t raw[] __attribute__((counted_by(len)));
 };
 
 static inline uint32_t kith_event_range(const struct kith_mid *origin)

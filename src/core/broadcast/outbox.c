@@ -38,7 +38,7 @@ struct outgoing {
 	kith_us deadline;
 	struct kith_map by_mid;
 	uint32_t count, unanswered, cursor;
-	struct target targets[];
+	struct target targets[] __attribute__((counted_by(count)));
 };
 
 static struct outgoing *outgoing_of(struct kith_link *link)
@@ -85,8 +85,8 @@ static int add_targets(struct kith_node *n, struct outgoing *q, const struct kit
 
 	secret[0] = kith_rng_next(&n->rng);
 	secret[1] = kith_rng_next(&n->rng);
-	kith_map_init(&q->by_mid, &n->alloc, secret, key_of, q->targets);
 	q->count = q->unanswered = query->target_count;
+	kith_map_init(&q->by_mid, &n->alloc, secret, key_of, q->targets);
 	for (uint32_t i = 0; i < q->count; i++) {
 		q->targets[i].mid = query->targets[i];
 		if (!kith_map_put(&q->by_mid, key_of(q->targets, i), i))

@@ -63,7 +63,7 @@ void kith_mesh_apply(struct kith_node *n, const struct kith_peer *p, enum kith_l
 
 	if (to == l->state)
 		return;
-	l->state = (uint8_t)to;
+	l->state = to;
 	l->was_direct |= to == KITH_LINK_DIRECT;
 	if (!kith_mesh_is_pending(n, p))
 		l->restored = KITH_KEPT_PATH_NONE;
@@ -151,7 +151,7 @@ void kith_mesh_restore_path(struct kith_node *n, const struct kith_peer *p,
 	if (!n->mesh->is_partial)
 		return;
 	kith_mesh_link(n, p)->was_direct = path != KITH_KEPT_PATH_NONE;
-	kith_mesh_link(n, p)->restored = (uint8_t)path;
+	kith_mesh_link(n, p)->restored = path;
 }
 
 /* A running node keeps its path to a restarting member, so one that has restarted too does the same.

@@ -33,7 +33,7 @@ struct parcel {
 	bool is_copy, is_spare;
 	uint8_t states[KITH_GROUPS];
 	size_t len;
-	uint8_t messages[];
+	uint8_t messages[] __attribute__((counted_by(len)));
 };
 
 /* An unacknowledged datagram. */

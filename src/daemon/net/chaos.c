@@ -20,7 +20,7 @@ struct datagram {
 	enum kith_chaos_way way;
 	struct kith_addr peer;
 	size_t len;
-	uint8_t bytes[];
+	uint8_t bytes[] __attribute__((counted_by(len)));
 };
 
 static bool is_lost(struct kith_chaos *c)

@@ -31,6 +31,7 @@ static int send_query(struct kith_request *r, struct kith_query query,
 
 	if (targets == NULL)
 		return KITH_ENOMEM;
+	query.target_count = q->count = list->count;
 	for (uint32_t i = 0; i < list->count; i++) {
 		targets[i] = q->asked[i].mid = list->refs[i].mid;
 		memcpy(q->asked[i].name, list->refs[i].name, strlen(list->refs[i].name) + 1);
@@ -39,7 +40,6 @@ static int send_query(struct kith_request *r, struct kith_query query,
 		query.timeout_ms = default_timeout_ms(r->s->host.node);
 	q->timeout_ms = query.timeout_ms;
 	query.targets = targets;
-	query.target_count = q->count = list->count;
 	rc = kith_node_query(r->s->host.node, r->t.now, &query, &q->token);
 	kith_mem_free(&r->s->host.alloc, targets);
 	return rc;

@@ -25,7 +25,7 @@ struct kith_running_query {
 	bool wants_acks, is_over;
 	kith_us began, resume_at; /* resume_at 0: not paused */
 	uint32_t count;
-	struct kith_query_target asked[]; /* by name */
+	struct kith_query_target asked[] __attribute__((counted_by(count))); /* by name */
 };
 
 /* One form of the results. */

@@ -197,7 +197,8 @@ void kith_join(struct kith_request *r, struct kith_value texts, void (*answer)(s
 	r->wait.answer = answer;
 	kith_wait(r, &joining, (kith_us)wait_ms * KITH_MS);
 	while (kith_value_next(&walk, &item)) {
-		struct kith_seeding *target = &join->targets[join->count++];
+		const uint32_t at = join->count++;
+		struct kith_seeding *target = &join->targets[at];
 
 		if (kith_value_text(item, &text) && copy_text(target, text))
 			look_up(r, target);

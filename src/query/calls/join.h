@@ -32,7 +32,7 @@ struct kith_seeding {
 struct kith_join {
 	uint32_t count;
 	bool is_waited; /* false: the client wants to hear what is known at once */
-	struct kith_seeding targets[];
+	struct kith_seeding targets[] __attribute__((counted_by(count)));
 };
 
 /* Refuses, or calls `answer` with a struct kith_join in r->wait.data. */

@@ -105,7 +105,7 @@ static bool judge(const struct kith_expr *e, const struct kith_expr_node *n,
 	const struct kith_bytes value = text_at(e, n->value_at, n->value_len);
 	int order;
 
-	switch ((enum kith_expr_op)n->op) {
+	switch (n->op) {
 	case KITH_EXPR_HAS:
 		return !(is_text(n) || (n->field->is_each && n->field->kind == KITH_EXPR_LIST)) ||
 		       v->text.len > 0;
@@ -125,7 +125,7 @@ static bool judge(const struct kith_expr *e, const struct kith_expr_node *n,
 	}
 	order = is_number(n->field) ? (v->number > n->number) - (v->number < n->number)
 				    : compare(v->text, value);
-	switch ((enum kith_expr_op)n->op) {
+	switch (n->op) {
 	case KITH_EXPR_LESS:
 		return order < 0;
 	case KITH_EXPR_AT_MOST:
@@ -155,7 +155,7 @@ static bool holds(const struct kith_expr *e, uint16_t i, const void *object)
 {
 	const struct kith_expr_node *n = &e->nodes[i];
 
-	switch ((enum kith_expr_op)n->op) {
+	switch (n->op) {
 	case KITH_EXPR_AND:
 		return holds(e, n->left, object) && holds(e, n->right, object);
 	case KITH_EXPR_OR:

@@ -80,9 +80,24 @@ struct kith_expr_fields {
 		     struct kith_expr_value *v);
 };
 
+enum kith_expr_op : uint8_t {
+	KITH_EXPR_AND,
+	KITH_EXPR_OR,
+	KITH_EXPR_NOT,
+	KITH_EXPR_HAS, /* something that is not empty */
+	KITH_EXPR_EQUAL,
+	KITH_EXPR_GLOB,
+	KITH_EXPR_LESS,
+	KITH_EXPR_AT_MOST,
+	KITH_EXPR_MORE,
+	KITH_EXPR_AT_LEAST,
+	KITH_EXPR_CONTAINS,
+	KITH_EXPR_MATCHES
+};
+
 /* A test, or what joins two. */
 struct kith_expr_node {
-	uint8_t op;           /* enum kith_expr_op */
+	enum kith_expr_op op;
 	bool is_not;          /* the contrary of the test */
 	bool is_alternative;  /* to others of the same field among the words beside it */
 	bool is_finer;        /* it reads field->finer */
@@ -114,21 +129,5 @@ bool kith_expr_matches(const struct kith_expr *e, const void *object);
 bool kith_expr_asks(const struct kith_expr *e, const char *field);
 /* Returns true if every test is about a cacheable field. */
 bool kith_expr_is_cacheable(const struct kith_expr *e);
-
-/* Between expr_parse.c and expr.c. */
-enum kith_expr_op {
-	KITH_EXPR_AND,
-	KITH_EXPR_OR,
-	KITH_EXPR_NOT,
-	KITH_EXPR_HAS, /* something that is not empty */
-	KITH_EXPR_EQUAL,
-	KITH_EXPR_GLOB,
-	KITH_EXPR_LESS,
-	KITH_EXPR_AT_MOST,
-	KITH_EXPR_MORE,
-	KITH_EXPR_AT_LEAST,
-	KITH_EXPR_CONTAINS,
-	KITH_EXPR_MATCHES
-};
 
 #endif

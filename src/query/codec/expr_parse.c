@@ -63,7 +63,7 @@ static uint16_t add(struct parser *p, struct kith_expr_node n)
 
 static uint16_t join(struct parser *p, enum kith_expr_op op, uint16_t left, uint16_t right)
 {
-	return add(p, (struct kith_expr_node){.op = (uint8_t)op, .left = left, .right = right});
+	return add(p, (struct kith_expr_node){.op = op, .left = left, .right = right});
 }
 
 static void set_value(struct parser *p, struct kith_expr_node *n, struct kith_word w)
@@ -302,7 +302,7 @@ static uint16_t test(struct parser *p)
 	verb = take_verb(p);
 	if (verb == NULL)
 		return word_alone(p, w);
-	n.op = (uint8_t)verb->op;
+	n.op = verb->op;
 	n.is_not = verb->is_not;
 	if (verb->has_value_first) {
 		value = w;

@@ -2,6 +2,7 @@
 #include "query/codec/expr_scan.h"
 #include "base/ascii.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 /* --- mistakes -------------------------------------------------------------------------------- */
@@ -268,9 +269,8 @@ bool kith_word_number(struct kith_word w, bool is_go, int64_t *value)
 
 		if (is_go && w.p[at] == '_' && at > sign && at + 1 < w.len && w.p[at + 1] != '_')
 			continue;
-		if (digit >= base || *value > (INT64_MAX - digit) / base)
+		if (digit >= base || ckd_mul(value, *value, base) || ckd_add(value, *value, digit))
 			return false;
-		*value = *value * base + digit;
 	}
 	*value = w.p[0] == '-' ? -*value : *value;
 	return true;

@@ -94,7 +94,7 @@ static int lay_open(struct kith_tree_user *u, enum kith_tree_type type, uint32_t
 
 	if (u->depth >= u->limits.depth || values > u->limits.tokens - u->count)
 		return refuse(u, KITH_ETOOBIG);
-	rc = lay(u, (struct kith_tree_token){.type = (uint8_t)type, .count = count}, number);
+	rc = lay(u, (struct kith_tree_token){.type = type, .count = count}, number);
 	if (rc == 0 && count > 0) {
 		u->open[u->depth].token = *number;
 		u->open[u->depth].left = count;
@@ -246,7 +246,7 @@ static const struct kith_tree_token *token_of(struct kith_value v)
 
 enum kith_tree_type kith_value_type(struct kith_value v)
 {
-	return (enum kith_tree_type)token_of(v)->type;
+	return token_of(v)->type;
 }
 
 bool kith_value_text(struct kith_value v, struct kith_bytes *out)

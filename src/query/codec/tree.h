@@ -26,7 +26,7 @@ struct kith_tree_limits {
 };
 enum { KITH_TREE_DEPTH = 24 }; /* the template's own stack has 32 */
 
-enum kith_tree_type {
+enum kith_tree_type : uint8_t {
 	KITH_TREE_NIL,
 	KITH_TREE_BOOL,
 	KITH_TREE_UINT, /* any integer that is not negative */

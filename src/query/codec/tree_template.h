@@ -14,7 +14,7 @@
 #include <msgpack/unpack_define.h>
 
 struct kith_tree_token {
-	uint8_t type;   /* enum kith_tree_type */
+	enum kith_tree_type type;
 	uint32_t count; /* items, pairs, or bytes of text */
 	uint32_t next;  /* token after this value and all in it */
 	union {

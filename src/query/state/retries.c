@@ -19,7 +19,7 @@ struct kith_retry_entry {
 	bool is_active;	  /* a request of this process will supply the result */
 	bool is_confined; /* an application's; not stored, so it ends with a restart */
 	size_t len;
-	uint8_t bytes[];
+	uint8_t bytes[] __attribute__((counted_by(len)));
 };
 
 static struct kith_retry_entry *entry_of(struct kith_link *link)

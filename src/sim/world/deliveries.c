@@ -37,7 +37,7 @@ struct deliveries {
 	void *ctx;
 	size_t sent_count;
 	uint32_t host_count;
-	struct host hosts[];
+	struct host hosts[] __attribute__((counted_by(host_count)));
 };
 
 struct deliveries *deliveries_new(uint32_t hosts, checker_fail_fn *fail, void *ctx)
