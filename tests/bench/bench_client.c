@@ -75,7 +75,8 @@ static void measure_changes(struct kith_client **clients, const char *name, cloc
 	const struct kith_client_answer *a;
 	double own_us = 0, kithd_us = 0;
 
-	for (s.port = 1; s.port <= CHANGES + 1; s.port++) {
+	for (int port = 1; port <= CHANGES + 1; port++) {
+		s.port = (uint16_t)port;
 		snprintf(id, sizeof(id), "%d-%d", (int)getpid(), s.port);
 		KITH_ASSERT(kith_client_register(clients[0], &s, MS) == 0);
 		for (int i = 0; i < CLIENTS; i++)

@@ -21,7 +21,7 @@ static bool has(const void *text, size_t len, bool are_adjacent)
 	bool is_found;
 
 	KITH_ASSERT(file != NULL && fwrite(text, 1, len, file) == len);
-	rewind(file);
+	KITH_ASSERT(fseek(file, 0, SEEK_SET) == 0);
 	is_found = kith_line_has_words(file, "search", "lan", are_adjacent);
 	(void)fclose(file);
 	return is_found;

@@ -79,6 +79,7 @@ static bool forbids_writes(void)
 
 static bool forbids_compilers(void)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-security.MmapWriteExec): asks whether that is allowed */
 	void *page = mmap(NULL, 1, PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	return page == MAP_FAILED || munmap(page, 1) != 0;

@@ -24,6 +24,7 @@ void cluster_keep(struct cluster *c, uint32_t i)
 	while (kith_node_keep(n->node, &entry)) {
 		if (n->kept_count == n->kept_room) {
 			n->kept_room = n->kept_room ? 2 * n->kept_room : 16;
+			/* NOLINTNEXTLINE(bugprone-suspicious-realloc-usage): a failure aborts */
 			n->kept = realloc(n->kept, n->kept_room * sizeof(*n->kept));
 			assert(n->kept != NULL);
 		}

@@ -38,7 +38,7 @@ static struct {
 static void claim(bool holds, const char *text)
 {
 	if (!holds)
-		fail_msg("combination %u, verdict %d: not %s", row.number, plan.verdict, text);
+		fail_msg("combination %u, verdict %u: not %s", row.number, plan.verdict, text);
 }
 
 static unsigned draw(unsigned choices)
