@@ -398,7 +398,7 @@ static void store_sample(enum kith_field_id id, struct kith_definition *d)
 		kith_tree_start(tree, &limits);
 		assert_int_equal(kith_tree_feed(tree, packed.p, packed.len), 1);
 		if (kith_definition_read(kith_tree_root(tree), d, why, sizeof(why)) != 0)
-			fail_msg("field %d: %s", id, why);
+			fail_msg("field %u: %s", id, why);
 	}
 }
 
