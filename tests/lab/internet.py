@@ -46,10 +46,10 @@ class Internet(Router):
         site.filter(REPLIES, "iifname wan drop")
         return site
 
-    def cloud(self, private, public):
-        """Adds a site whose router maps a public IPv4 address to each private one."""
-        site = Site(self, [private])
-        ip(f"route add {public}0/24 via {site.outer(public)}")
+    def cloud(self, private, public, *ipv6):
+        """Adds a site whose router maps a public IPv4 address to each private one, and routes IPv6."""
+        site = Site(self, [private, *ipv6])
+        ip(*(f"route add {with_length(p + '0')} via {site.outer(p)}" for p in (public, *ipv6)))
         with inside(site.namespace):
             feed(["nft", "-f", "-"], [
                 "table ip cloud { chain inward { type nat hook prerouting priority -100;",

@@ -44,7 +44,7 @@ def read_name(message, at):
     return f"{message[at + 1:at + 1 + length].decode()}.{rest}".rstrip("."), end
 
 
-def resolve(host, name, kind, within_s=BOUND_S):
+def resolve(host, name, kind, within_s=BOUND_S, server="127.0.0.1"):
     """Returns the data of all sections by owner: addresses, and for SRV a target and a port.
 
     This runs thousands of times, so dig would cost more processor time than all the daemons."""
@@ -53,7 +53,7 @@ def resolve(host, name, kind, within_s=BOUND_S):
     edns = struct.pack("!xHH6x", 41, 1232)
     with inside(host.namespace), socket.socket(type=socket.SOCK_DGRAM) as client:
         client.settimeout(within_s)
-        client.connect(("127.0.0.1", 5486))
+        client.connect((server, 5486))
         client.send(query + edns)
         try:
             message = client.recv(4096)

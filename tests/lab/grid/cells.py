@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: ISC
+"""Chooses the cases, so that each possible pair of values occurs. Every asker and interface asks each."""
+
+import collections
+import hashlib
+import itertools
+
+from grid.events import EVENTS
+from grid.interfaces import ASKERS, INTERFACES
+from grid.networks import NETWORKS
+from grid.servers import REGISTRATIONS, SERVERS
+
+Case = collections.namedtuple("Case", "network server registration event")
+Cell = collections.namedtuple("Cell", "case asker interface")
+
+
+def parse(*lines):
+    return [Case(*line.split()) for line in lines]
+
+
+# The set-ups of known faults, which need more than a pair of values.
+PINNED = parse(
+    "lan-drop wildcard register none",
+    "lan wildcard register firewall-closes-all",
+    "lan wildcard register server-dies",
+    "lan other-address check none",
+    "lan redirect warning none",
+    "clouds-ipv6 ipv4 register none",
+    "tunnel wildcard register tunnel-comes-late",
+    "hubs wildcard register public-address-changes",
+)
+
+# The quick tests run these, which settle within seconds.
+SLICE = parse(
+    "lan wildcard register none",
+    "lan loopback register none",
+    "lan udp register none",
+    "lan published run none",
+    "lan external check none",
+    "lan ipv4 embedded none",
+    "lan wildcard run server-dies",
+    "lan activated run server-restarts",
+)
+
+
+def is_possible(case):
+    network = NETWORKS[case.network]
+    return not any((SERVERS[case.server].is_external and case.registration not in ("check", "warning"),
+                    case.event == "tunnel-comes-late" and not network.has_tunnel,
+                    case.event == "public-address-changes" and not network.has_public_addresses,
+                    # A host of a full mesh notices that only if a sync happens to choose a seed.
+                    case.event == "public-address-changes" and case.network == "clouds"))
+
+
+def pairs(case):
+    return set(itertools.combinations(enumerate(case), 2))
+
+
+def possible_cases():
+    return list(filter(is_possible, itertools.starmap(
+        Case, itertools.product(NETWORKS, SERVERS, REGISTRATIONS, EVENTS))))
+
+
+def choose_cases():
+    """Each pair gets its case of the lowest hash, so a new value displaces only few of the other cases."""
+    cases, covered = set(PINNED + SLICE), set()
+    for case in sorted(possible_cases(), key=lambda case: hashlib.sha256(" ".join(case).encode()).digest()):
+        if not pairs(case) <= covered:
+            cases.add(case)
+            covered |= pairs(case)
+    return sorted(cases)
+
+
+def interfaces_of(case, asker):
+    if (case.network, case.event, asker) == ("hubs", "public-address-changes", "site"):
+        return []  # a metered branch probes a random server once a minute, so chance would decide
+    if asker not in ("host", "container"):
+        return list(INTERFACES) if asker in ("neighbour", *NETWORKS[case.network].remote) else []
+    if case.registration != "embedded":
+        return [name for name in INTERFACES if name != "agent"]
+    # Such a host has no kithd, so only the member itself can ask, while it lives.
+    return ["agent"] if asker == "host" and case.event != "server-dies" else []
+
+
+def cells_of(cases):
+    return [Cell(case, asker, name) for case in cases for asker in ASKERS
+            for name in interfaces_of(case, asker)]

@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: ISC
+"""The axis "event". Each event has an owner of its own, so that one lab runs them all at once.
+
+An event is a generator that takes the owner and its instances. The code before the first yield runs
+before any member starts. Each further yield gives a state to wait for.
+"""
+
+from grid.judge import call
+from grid.machines import Machine, nft
+from grid.servers import STRANGER
+
+EVENTS = {}
+
+
+def event(function):
+    EVENTS[function.__name__.replace("_", "-")] = function
+    return function
+
+
+@event
+def none(_owner, _instances):
+    yield
+
+
+@event
+def server_dies(owner, instances):
+    yield
+    for instance in instances:
+        instance.die()
+    if owner.is_embedded:
+        owner.kill()  # the member is a part of the server
+
+
+@event
+def server_restarts(owner, instances):
+    yield
+    for instance in instances:
+        instance.crash()
+    if owner.is_embedded:
+        owner.kill()
+        owner.start()
+    for instance in instances:
+        instance.start()
+
+
+@event
+def firewall_closes(owner, _instances):
+    owner.open_firewall()
+    yield
+    owner.close_firewall()
+
+
+@event
+def firewall_closes_all(owner, _instances):
+    """No port is opened, but a small cluster's gossip goes on, because its datagrams pass as replies.
+
+    A rule stands in for that here, since among this many hosts a flow can expire by chance."""
+    owner.open_firewall()
+    yield
+    owner.close_firewall(gossip="udp")
+
+
+@event
+def firewall_opens(owner, _instances):
+    owner.close_firewall()
+    yield
+    owner.open_firewall()
+
+
+@event
+def host_moves(owner, instances):
+    """The owner gets other addresses, and a stranger gets its former ones."""
+    yield
+    number = owner.number
+    owner.join_site(owner.site)
+    stranger = Machine(owner.world, f"stranger-{number}")
+    stranger.take_address(owner.site, number)
+    owner.world.serve(stranger, STRANGER, instances)
+    first = instances[0]
+    yield lambda: call(stranger, (stranger.address(), first.port), first.server.is_udp) == STRANGER
+
+
+@event
+def public_address_changes(owner, _instances):
+    yield
+    former, owner.public = owner.public, f"{owner.site.public}{owner.number + 100}"
+    nft(owner.site.namespace, f"""table ip moved {{
+        chain gone {{ type filter hook prerouting priority -300; ip daddr {former} drop; }}
+        chain inward {{ type nat hook prerouting priority -110
+            ip daddr {owner.public} dnat to {owner.address("4")}; }}
+        chain outward {{ type nat hook postrouting priority 90
+            ip saddr {owner.address("4")} oifname wan snat to {owner.public}
+            ip saddr {owner.address("4")} ct status dnat snat to {owner.public}; }}; }}""")
+    owner.site.run("conntrack", "--flush")
+
+
+@event
+def tunnel_comes_late(owner, _instances):
+    table = f"table ip late{owner.number}"
+    nft(owner.site.namespace, f"""{table} {{ chain c {{ type filter hook forward priority 0
+        iifname tun ip daddr {owner.address()} drop; oifname tun ip saddr {owner.address()} drop; }}; }}""")
+    yield
+    nft(owner.site.namespace, f"delete {table}")
+
+
+@event
+def cut_heals(owner, _instances):
+    yield
+    owner.disconnect()
+    yield lambda: owner.world.seeds[0].succeeds("wait", f"member {owner.name} failed", "--for", "0s")
+    owner.reconnect()
+
+
+@event
+def kithd_restarts(owner, _instances):
+    yield
+    owner.restart()

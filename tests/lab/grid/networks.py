@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: ISC
+"""The axis "network". Each function builds the sites of one lab, and adds its seeds."""
+
+import dataclasses
+import typing
+
+NETWORKS = {}
+
+
+@dataclasses.dataclass
+class Network:
+    build: typing.Callable
+    remote: tuple = ()  # the askers in other sites
+    has_tunnel: bool = False
+    has_public_addresses: bool = False  # each owner has one, behind one-to-one NAT
+
+
+def network(**traits):
+    def add(build):
+        NETWORKS[build.__name__.replace("_", "-")] = Network(build, **traits)
+        return build
+    return add
+
+
+@network()
+def lan(world, prefixes=("192.0.2.",)):
+    world.owners_site = world.net.routed(*prefixes)
+    world.seeds = [world.add("seed", world.owners_site)]
+
+
+@network()
+def lan_drop(world):
+    lan(world)
+    world.is_firewalled = True
+
+
+@network()
+def lan_reject(world):
+    lan_drop(world)
+    world.refusal = "reject"
+
+
+@network()
+def dual_stack(world):
+    lan(world, ("192.0.2.", "2001:db8:1::"))
+
+
+def two_clouds(world, has_ipv6=False):
+    east = world.cloud("10.1.0.", "203.0.113.", *has_ipv6 * ["2001:db8:1::"])
+    west = world.cloud("10.2.0.", "198.51.100.", *has_ipv6 * ["2001:db8:2::"])
+    world.owners_site, world.devices_site = west, world.net.routed("192.0.2.")
+    world.seeds = [world.add("seed", east)]
+    world.remote["site"] = [east]
+    return east, west
+
+
+@network(remote=("site",), has_public_addresses=True)
+def clouds(world, has_ipv6=False):
+    """A full mesh, with a seed in each cloud and no setting."""
+    _, west = two_clouds(world, has_ipv6)
+    world.seeds.append(world.add("seed-2", west))
+
+
+@network(remote=("site",), has_public_addresses=True)
+def clouds_ipv6(world):
+    clouds(world, has_ipv6=True)
+
+
+@network(remote=("site",), has_tunnel=True, has_public_addresses=True)
+def tunnel(world):
+    """The owners' public addresses admit only kith, so their services need the tunnel."""
+    east, west = two_clouds(world)
+    world.tunnel(east, west)
+    west.filter("ct state new ct status dnat meta l4proto { tcp, udp } th dport != 5484 drop")
+
+
+@network(remote=("site", "laptop"), has_public_addresses=True)
+def hubs(world):
+    """A partial mesh. The owners are cloud servers, and the other site is a metered branch."""
+    centre = world.net.routed("192.0.2.")
+    world.init_options = ["--mesh", "partial"]
+    world.seeds = [world.add("hub", centre), world.add("hub-2", centre)]
+    world.owners_site, world.devices_site = world.cloud("10.2.0.", "198.51.100."), centre
+    world.remote["site"] = [world.net.home("192.168.2."), "--metered", "yes"]
+    world.remote["laptop"] = [world.net.home("192.168.1."), "--absence", "sleep"]
+
+
+@network(remote=("site", "laptop"))
+def hubs_office(world):
+    """The same, but the owners are behind the NAT of an office, whose range the laptop's home uses too."""
+    hubs(world)
+    world.owners_site = world.net.home("192.168.1.")
