@@ -4,8 +4,8 @@
 #ifndef KITH_QUERY_CODEC_FLOOR_H
 #define KITH_QUERY_CODEC_FLOOR_H
 
-#define KITH_FLOOR_RELEASE "1.7.0"
-enum { KITH_FLOOR_PROTOCOL = 4 }; /* the KITH_PROTOCOL_MAX of that release */
+#define KITH_FLOOR_RELEASE "2.0.0"
+enum { KITH_FLOOR_PROTOCOL = 5 }; /* the KITH_PROTOCOL_MAX of that release */
 
 #define KITH_FLOOR_CURE                                                                            \
 	"upgrade it through " KITH_FLOOR_RELEASE ", or stop all members and upgrade them together"

@@ -37,7 +37,6 @@ static struct kith_member *add_stopped(bool has_shut_down, int minutes_ago)
 	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_FAILED, w.t.now);
 
 	w.node->has_authority = true;
-	m->proto_max = KITH_PROTOCOL_MAX;
 	m->back_s = 30;
 	m->shutdown = has_shut_down;
 	m->since = w.t.now - minutes_ago * 60 * KITH_SECOND;
