@@ -70,14 +70,6 @@ static void rely(struct cluster *c, uint32_t host, uint32_t on)
 	process_tick(&c->nodes[host]);
 }
 
-/* The host's record claims the protocol of 1.7.0. */
-static void make_old(struct cluster *c, uint32_t host)
-{
-	cluster_node(c, host)->own->body.proto_max = KITH_PROTOCOL_BEATS - 1;
-	assert_int_equal(cluster_tag(c, host, "release", "old"), 0);
-	cluster_run(c, 2 * S);
-}
-
 /* Runs until just after a ping of the branch has been answered. Six plain beats follow. */
 static void pass_ping(struct cluster *c, uint32_t host)
 {
@@ -165,19 +157,6 @@ static void a_hub_ignores_the_setting(void **state)
 	at_rest(c, ANN);
 	assert_int_equal(kith_mesh_beat_gap_us(cluster_node(c, HUB)), KITH_NEVER);
 	assert_int_equal(sent(c, ANN, HUB, 120 * S), 10);
-	cluster_free(&c);
-}
-
-static void hubs_and_servers_of_the_last_release_get_full_pings(void **state)
-{
-	struct cluster *c = star();
-
-	(void)state;
-	make_old(c, SERVER);
-	assert_in_range(sent(c, ANN, SERVER, 30 * S), 29, 70);
-	make_old(c, HUB);
-	assert_in_range(sent(c, ANN, HUB, 30 * S), 10, 20);
-	assert_false(rests(c, ANN));
 	cluster_free(&c);
 }
 
@@ -569,7 +548,6 @@ int main(void)
 		cmocka_unit_test(a_branch_rests_only_once_each_hub_has_had_a_beat),
 		cmocka_unit_test(all_members_see_the_mark),
 		cmocka_unit_test(a_hub_ignores_the_setting),
-		cmocka_unit_test(hubs_and_servers_of_the_last_release_get_full_pings),
 		cmocka_unit_test(the_hosts_of_a_metered_site_probe_each_other_as_before),
 		cmocka_unit_test(a_resting_branch_leaves_a_failed_server_to_the_hubs),
 		cmocka_unit_test(a_resting_branch_rarely_tests_an_address_that_does_not_answer),

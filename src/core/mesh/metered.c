@@ -3,7 +3,7 @@
  * A metered branch saves the bytes of its line; core/detector/beat.c sends what this file decides.
  *
  *	state		beats	pings of hubs and servers	it begins
- *	plain		no	as any branch			without a hub, or with one of 1.7.0
+ *	plain		no	as any branch			without a hub
  *	awake		yes	as any branch			at any doubt
  *	resting		yes	rare				after a ping of each hub without doubt
  *
@@ -13,7 +13,6 @@
 
 #include "core/members/trace.h"
 #include "core/trust/self.h"
-#include "wire/msg.h"
 
 /* A ping tests the way back. The number is a prime, so that the pings fall on all hubs. */
 enum { BEATS_PER_PING = 7 };
@@ -25,11 +24,6 @@ static const kith_us cycle_max_us = KITH_MESH_KEEPALIVE_US - KITH_SECOND;
 static kith_us cycle_us(uint32_t hubs)
 {
 	return kith_us_min(hubs * beat_us, cycle_max_us);
-}
-
-static bool knows_beats(const struct kith_peer *p)
-{
-	return p->record->body.proto_max >= KITH_PROTOCOL_BEATS;
 }
 
 bool kith_mesh_is_metered(const struct kith_node *n, const struct kith_peer *p)
@@ -51,20 +45,12 @@ static bool is_beyond_line(const struct kith_node *n, const struct kith_peer *p)
 	return !(kith_mesh_is_metered(n, p) && kith_mesh_has_reached(n, p));
 }
 
-static bool has_old_hub(const struct kith_node *n)
-{
-	for (uint32_t i = 0; i < n->peers->count; i++)
-		if (kith_mesh_can_relay(n, kith_ring_at(n, i)) && !knows_beats(kith_ring_at(n, i)))
-			return true;
-	return false;
-}
-
 /* Each hub must get a beat before the pings end. */
 void kith_mesh_judge_rest(struct kith_node *n)
 {
 	struct kith_mesh_state *m = n->mesh;
 
-	m->is_beating = kith_mesh_is_metered(n, n->own->peer) && m->hubs > 0 && !has_old_hub(n);
+	m->is_beating = kith_mesh_is_metered(n, n->own->peer) && m->hubs > 0;
 	if (!m->is_beating)
 		m->awake_until = n->now + cycle_max_us + n->timing.period;
 	m->is_resting = n->now >= m->awake_until;
@@ -116,13 +102,12 @@ struct kith_peer *kith_mesh_take_beat(struct kith_node *n, bool *is_ping)
 
 /* --- at both ends of the line ---------------------------------------------------------------- */
 
-/* A server of 1.7.0 keeps its probes, because it counts on those of its predecessor. */
 bool kith_mesh_spares(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_mesh_state *m = n->mesh;
 
 	if (m->is_resting)
-		return is_beyond_line(n, p) && knows_beats(p);
+		return is_beyond_line(n, p);
 	return kith_mesh_is_metered(n, p) && !m->is_hub && m->proven_hubs > 0 &&
 	       !kith_mesh_is_metered(n, n->own->peer);
 }
