@@ -80,36 +80,6 @@ static void an_instance_at_a_private_address_stays_in_its_site(void)
 	cluster_free(&c);
 }
 
-static void claim_protocol(struct cluster *c, uint32_t i, uint8_t protocol, const char *release)
-{
-	cluster_node(c, i)->own->body.proto_max = protocol;
-	assert_int_equal(cluster_tag(c, i, "release", release), 0);
-}
-
-static void a_server_adds_no_address_beside_a_member_of_the_last_release(void)
-{
-	struct cluster *c = with_seeds(true, 1, 3);
-
-	put_in_cloud(c, 0, EAST);
-	put_in_cloud(c, 2, WEST);
-	start(c, 0);
-	start(c, 1);
-	claim_protocol(c, 1, KITH_PROTOCOL_CALL_BACK - 1, "old");
-	wait_addresses(c, 0, BOTH); /* a hub does */
-	cluster_wait_equal_roots(c, weather->within_us);
-	start(c, 2);
-	keep_addresses(c, 2, 2, INNER);
-	restart_from_snapshot(c, 2);
-	keep_addresses(c, 2, 2, INNER);
-	claim_protocol(c, 1, KITH_PROTOCOL_MAX, "new");
-	wait_addresses(c, 2, BOTH);
-	claim_protocol(c, 1, KITH_PROTOCOL_CALL_BACK - 1, "old");
-	keep_addresses(c, 2, 2, BOTH);
-	restart_from_snapshot(c, 2);
-	keep_addresses(c, 2, 2, BOTH);
-	cluster_free(&c);
-}
-
 /* Between two stateful firewalls, the greetings of both ends let UDP pass. */
 static void an_added_address_counts_only_if_it_accepts_tcp(void)
 {
@@ -347,7 +317,6 @@ int main(void)
 		SCENE(servers_add_their_outer_address),
 		SCENE(others_know_a_found_address_from_a_given_one),
 		SCENE(an_instance_at_a_private_address_stays_in_its_site),
-		SCENE(a_server_adds_no_address_beside_a_member_of_the_last_release),
 		SCENE(an_added_address_counts_only_if_it_accepts_tcp),
 		SCENE(acks_from_an_added_address_keep_no_dead_one_in_the_answers),
 		cmocka_unit_test(a_server_stays_pending_for_a_second_syn),

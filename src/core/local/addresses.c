@@ -7,7 +7,6 @@
 #include "core/local/own.h"
 #include "core/members/lost.h"
 #include "core/members/ring.h"
-#include "core/mesh/added.h"
 #include "core/mesh/mesh.h"
 #include <string.h>
 
@@ -50,27 +49,13 @@ void kith_addresses_renew_result(struct kith_nat *t, const struct kith_addr *inn
 	t->is_restored = false;
 }
 
-/* A hub needs its seed address in any case, and others may already use a server's address. */
-static bool may_add_outer(const struct kith_node *n)
-{
-	const struct kith_addr *outer = &n->nat->result.outer;
-	const struct kith_member_body *body = &n->own->body;
-
-	return kith_mesh_is_partial(n) &&
-	       (n->nat->is_restored || kith_addr_is_among(outer, body->addrs, body->addr_count) ||
-		kith_join_is_seed_address(n, outer) || kith_added_is_understood(n));
-}
-
-/* After a restart, members know the address, so the first of them would settle the node anyway.
- * The next run advertises a kept outer address before it knows the members. */
+/* After a restart, members know the address, so the first of them would settle the node anyway. */
 struct kith_nat_result kith_addresses_kept_result(const struct kith_node *n)
 {
 	const struct kith_nat *t = n->nat;
 	struct kith_nat_result r = t->result;
 
 	r.is_settled |= t->reached_at != KITH_NEVER && !r.is_marked && !r.is_alone;
-	if (kith_mesh_is_partial(n) && !r.is_alone && !may_add_outer(n))
-		r.outer = (struct kith_addr){0};
 	return r;
 }
 
@@ -135,7 +120,8 @@ void kith_addresses_publish(struct kith_node *n)
 	bool has_moved;
 
 	memcpy(next.addrs, t->inner, sizeof(next.addrs));
-	if (holds && t->result.outer.family != 0 && (t->result.is_alone || may_add_outer(n)) &&
+	if (holds && t->result.outer.family != 0 &&
+	    (t->result.is_alone || kith_mesh_is_partial(n)) &&
 	    !kith_addr_is_among(&t->result.outer, t->inner, count))
 		count = add_outer(t, next.addrs);
 	kith_member_body_count_addrs(&next, count);

@@ -3,7 +3,6 @@
 
 #include "base/addr.h"
 #include "core/mesh/state.h"
-#include "wire/msg.h"
 #include "wire/service.h"
 
 enum { CONNECTIONS_MAX = 64 }; /* at once; behind a firewall, each holds a stream for 5 s */
@@ -57,18 +56,6 @@ bool kith_added_confines(const struct kith_node *n, const struct kith_peer *p,
 				return false;
 	}
 	return has_any;
-}
-
-bool kith_added_is_understood(const struct kith_node *n)
-{
-	for (uint32_t i = 0; i < n->peers->count; i++) {
-		const struct kith_peer *p = kith_ring_at(n, i);
-
-		if (p->status != KITH_STATUS_LEFT &&
-		    p->record->body.proto_max < KITH_PROTOCOL_CALL_BACK)
-			return false;
-	}
-	return true;
 }
 
 /* --- the test by TCP --- */

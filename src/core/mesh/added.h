@@ -8,7 +8,6 @@
  * - Two stateful firewalls take each other's greetings for replies. The ack of a server's added
  *   address therefore counts only once that address has accepted a TCP connection.
  * - An instance with only private addresses or host names is confined to its site.
- * - Members of 1.7.0 have neither rule, so a server waits for their upgrade.
  */
 #ifndef KITH_CORE_MESH_ADDED_H
 #define KITH_CORE_MESH_ADDED_H
@@ -20,8 +19,6 @@ bool kith_added_is_at(const struct kith_member_body *body, int index);
 /* Returns whether an instance of p with these addresses is confined, and this node is outside. */
 bool kith_added_confines(const struct kith_node *n, const struct kith_peer *p,
 			 struct kith_bytes addrs);
-/* Returns whether every listed member has these rules. */
-bool kith_added_is_understood(const struct kith_node *n);
 
 /* Returns whether an ack of the address with this index counts only after a connection. */
 bool kith_added_needs_connection(const struct kith_node *n, const struct kith_peer *p,

@@ -474,8 +474,7 @@ static unsigned card_with_own_seed(enum kith_mesh mesh, struct kith_addr own_see
 	for (unsigned i = 0; i < MEMBERS; i++)
 		w.members[i] = (struct kith_member){.status = KITH_STATUS_ALIVE,
 						    .addrs = {address(4, 2, FIRST_PEER + i)},
-						    .addr_count = 1,
-						    .proto_max = KITH_PROTOCOL_MAX};
+						    .addr_count = 1};
 	return choose((struct kith_advertised){0}).addrs[0].ip[1];
 }
 
@@ -521,9 +520,6 @@ static void a_hub_advertises_its_seed_address_in_each_network(void **state)
 		assert_true(kith_addr_eq(&own.addrs[0], &w.seed_addrs[0]));
 		assert_true(kith_addr_eq(&own.addrs[1], &w.seed_addrs[1]));
 	}
-	w.members[1].proto_max = 4;
-	assert_int_equal(choose(own).count, 1);
-	w.members[1].proto_max = KITH_PROTOCOL_MAX;
 	assert_true(kith_selector_read_advertise(&w.in.configured.all[0], "10.1.0.1"));
 	assert_int_equal(choose(own).count, 1);
 	assert_int_equal(with_own_seeds(KITH_MESH_FULL, address(4, 2, 1)).count, 1);
