@@ -80,7 +80,6 @@ enum {
 	KITH_HELLO_KEYS = 1 << 7,      /* the caller only wants the cluster keys */
 	KITH_HELLO_CALL_BACK = 1 << 8  /* the responder shall dial the caller after the sync */
 };
-enum { KITH_PROTOCOL_CALL_BACK = 5 }; /* the first with that flag, and with `found` */
 /* Flag of `found`: the sender answers KITH_HELLO_CALL_BACK. */
 enum { KITH_FOUND_CALL_BACK = 1 << 0 };
 /* Flag of `idle`. */

@@ -39,8 +39,7 @@ static bool lacks_address(const struct kith_node *n, const struct kith_stream *s
 {
 	const struct kith_peer *p = kith_peer_find(n, &s->peer);
 
-	return p != NULL && p->record->body.proto_max >= KITH_PROTOCOL_CALL_BACK &&
-	       kith_peer_lists(p, &s->addr) < 0 && !kith_addr_is_loopback(&s->addr) &&
+	return p != NULL && kith_peer_lists(p, &s->addr) < 0 && !kith_addr_is_loopback(&s->addr) &&
 	       (kith_mesh_is_partial(n)
 			? !kith_peer_is_up(p) || kith_mesh_reach(n, p) >= KITH_REACH_INBOUND
 			: !kith_peer_is_up(p) || !p->has_answered_at_address);
