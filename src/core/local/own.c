@@ -62,7 +62,6 @@ int kith_own_init(struct kith_node *n, const struct kith_config *c)
 	own->body.state = KITH_MEMBER_ALIVE;
 	memcpy(own->body.version, c->version, sizeof(own->body.version));
 	own->body.profile = (uint8_t)c->profile;
-	own->body.flags = KITH_MEMBER_FEATURES;
 	kith_own_note_certificate(n);
 	memcpy(own->body.addrs, c->addrs, c->addr_count * sizeof(c->addrs[0]));
 	own->body.addr_count = c->addr_count;

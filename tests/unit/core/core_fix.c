@@ -261,7 +261,6 @@ void person_init(struct fix *f, struct person *p, uint32_t i)
 	p->expires = FIX_UNIX_S + (uint32_t)((f->now - FIX_START) / KITH_SECOND) + FIX_LIFE_S;
 	p->body.proto_min = KITH_PROTOCOL_MIN;
 	p->body.proto_max = KITH_PROTOCOL_MAX;
-	p->body.flags = KITH_MEMBER_FEATURES;
 	p->body.state = KITH_MEMBER_ALIVE;
 	p->body.addrs[0] = p->addr;
 	p->body.addr_count = 1;
