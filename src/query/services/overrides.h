@@ -55,7 +55,7 @@ void kith_overrides_prune(struct kith_offers *o, const char *id);
 /* Returns a copy of what is decided about the id, which may be nothing. */
 struct kith_overridden kith_overrides_copy(const struct kith_offers *o, const char *id);
 void kith_overrides_free(struct kith_offers *o);
-/* Writes an entry for the file of services. It lies under the key "override", which 1.7.0 skips. */
+/* Writes an entry for the file of services. It lies under the key "override". */
 void kith_overrides_write_entry(const struct kith_offers *o, const struct kith_overridden *e,
 				struct kith_writer *w);
 /* Restores the map under that key, whose texts the caller has read. The caller publishes the result.

@@ -237,21 +237,20 @@ static void a_refused_end_is_tried_again(void **state)
 	assert_true(expires_at(kith_timed_drain_deadline(offers)));
 }
 
-/* 1.7.0 knows neither the key "override" nor the key "timed". */
-static void the_previous_release_finds_a_plain_drain(void **state)
+/* Release 2.0.0 stores a timed drain a second time, in the entry of its service. */
+static void the_stored_copy_of_a_timed_drain_ends_with_it(void **state)
 {
-	static const char drained[] = "\xA7"
-				      "drained\xC3";
+	static const char copy[] = "\204\242id\242db\245timed\303\247drained\303\246reason\244disk";
+	const struct kith_bytes entry = {(const uint8_t *)copy, sizeof(copy) - 1};
+	char about[KITH_SERVICE_ID_MAX + 1];
 
 	(void)state;
 	must_register(db);
 	drain_for_an_hour("db");
-	keep();
-	assert_int_equal(entry_count, 2);
-	assert_non_null(memmem(entries[0].p, entries[0].len, drained, strlen(drained)));
-	assert_null(memmem(entries[1].p, entries[1].len, drained, strlen(drained)));
-	kith_buf_fini(&entries[0]);
-	kith_buf_fini(&entries[1]);
+	assert_int_equal(kith_offers_restore(offers, now, entry, about), 0);
+	assert_string_equal(about, "db");
+	assert_true(expires_at(now + HOUR));
+	assert_false(node->puts[node->put_count - 1].maintenance);
 }
 
 int main(void)
@@ -270,7 +269,7 @@ int main(void)
 		TEST(the_end_of_the_hosts_drain_leaves_other_drains),
 		TEST(no_drain_ends_during_a_shutdown),
 		TEST(a_refused_end_is_tried_again),
-		TEST(the_previous_release_finds_a_plain_drain),
+		TEST(the_stored_copy_of_a_timed_drain_ends_with_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
