@@ -250,7 +250,6 @@ static void write_handler_keys(struct kith_writer *w, const struct kith_broadcas
 	kith_write_key_broadcast_id(w, "id", kind, b);
 	kith_write_key(w, "from");
 	kith_write_name_and_id(w, b->certificate->name, &b->origin);
-	kith_write_key_bool(w, "check_sender", true); /* kith handle of 1.7.0 reads it */
 	kith_write_key(w, is_query ? "deadline_unix_ms" : "sent_unix_ms");
 	kith_write_i64(w, s->app->t.unix_ms +
 				  ((is_query ? b->deadline : b->sent) - s->app->t.now) / KITH_MS);
