@@ -50,17 +50,6 @@ static enum kith_exit pass_failure(struct kith_cli *c, const struct kith_hub_cha
 
 /* --- the signer --- */
 
-/* Such a member would go on failing the hosts behind NAT, and naming their addresses. */
-static enum kith_exit refuse_old_members(struct kith_hub_change *x)
-{
-	char names[KITH_ROTATION_NAMES_TEXT];
-
-	return kith_cli_fail(&x->asking, KITH_EXIT_REFUSED, "too_old",
-			     "first upgrade every member, and forget those that are gone",
-			     "the version of %s is too old for a conversion; nothing changed",
-			     kith_rotation_names(&x->progress, "too_old", names));
-}
-
 static enum kith_exit find_cluster(struct kith_hub_change *x)
 {
 	struct kith_cli *c = &x->asking;
@@ -73,16 +62,13 @@ static enum kith_exit find_cluster(struct kith_hub_change *x)
 	if (ask(x, NULL) == KITH_EXIT_YES && is_reported(x, "is_partial"))
 		return KITH_EXIT_YES;
 	memset(&c->failure, 0, sizeof(c->failure));
-	x->is_conversion = is_reported(x, "may_convert") && count_of(x, "too_old") == 0;
+	x->is_conversion = is_reported(x, "may_convert");
 	if (x->is_conversion)
 		return KITH_EXIT_YES;
 	x->is_named |= x->view.file->hubs.len == 0; /* a first list would split the kinds of mesh */
-	if (is_reported(x, "may_convert"))
-		return refuse_old_members(x);
-	return kith_cli_fail(
-		c, KITH_EXIT_REFUSED, "refused",
-		"on its host, remove that setting and run kith reload, or upgrade kithd",
-		"kithd has network.mesh = full, or is too old for a conversion; nothing changed");
+	return kith_cli_fail(c, KITH_EXIT_REFUSED, "refused",
+			     "on its host, remove that setting and run kith reload",
+			     "kithd has network.mesh = full; nothing changed");
 }
 
 enum kith_exit kith_hub_change_open(struct kith_cli *c, const struct kith_args *a,
@@ -189,10 +175,7 @@ static enum kith_exit await_members(struct kith_hub_change *x, const struct kith
 
 	while (count_of(x, "waiting") + count_of(x, "unable") > 0) {
 		/* A member has no list until it has converted and signed a record. */
-		const bool may_follow =
-			x->is_conversion || (is_reported(x, "is_proven") &&
-					     (count_of(x, "waiting") > 0 ||
-					      count_of(x, "unable") > count_of(x, "too_old")));
+		const bool may_follow = x->is_conversion || is_reported(x, "is_proven");
 		const int64_t patience_ms = x->asking.timeout_given ? x->asking.timeout_ms
 					    : may_follow	    ? PATIENCE_MS
 								    : OWN_PATIENCE_MS;
@@ -269,8 +252,7 @@ bool kith_hub_change_is_incomplete(const struct kith_hub_change *x)
 static void report_conversion(struct kith_cli *c, const struct kith_hub_change *x)
 {
 	if (count_of(x, "unable") > 0)
-		kith_cli_say(c, "A member keeps its full mesh while it has network.mesh = full, or "
-				"runs 1.7.0.");
+		kith_cli_say(c, "A member keeps its full mesh while it has network.mesh = full.");
 	if (kith_hub_change_is_incomplete(x))
 		kith_cli_say(c, "The conversion is not complete. Repeat this command to see its "
 				"progress.");

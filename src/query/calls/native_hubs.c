@@ -3,19 +3,22 @@
 #include "base/hub_list.h"
 #include "base/text.h"
 #include "query/calls/native.h"
+#include "query/state/diagnosis.h"
 #include "query/state/hubs.h"
 
 #include <kith/mesh.h>
 
 enum { NAMES_MAX = 100 };
 
-/* A member of this group is in one of the others too. */
+/* The kith command of 2.0.0 reads this group. Each of its members is in one of the others too. */
 static const enum kith_hubs_group too_old = KITH_HUBS_GROUP_COUNT;
 
 static bool is_in_group(const struct kith_node *node, const struct kith_member *m,
 			enum kith_hubs_group group)
 {
-	return group == too_old ? kith_hubs_is_too_old(m) : kith_hubs_group_of(node, m) == group;
+	if (group == too_old)
+		return kith_member_is_too_old(m) && m->status != KITH_STATUS_LEFT;
+	return kith_hubs_group_of(node, m) == group;
 }
 
 static void write_group(struct kith_request *r, enum kith_hubs_group group)

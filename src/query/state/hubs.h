@@ -9,12 +9,10 @@ enum kith_hubs_group {
 	KITH_HUBS_GROUP_FOLLOWING,
 	KITH_HUBS_GROUP_WAITING, /* running, with an older list or without an answer from its hubs */
 	KITH_HUBS_GROUP_ABSENT,	 /* the same, but not running */
-	KITH_HUBS_GROUP_UNABLE, /* without any list; if it is not running, also too old to convert */
+	KITH_HUBS_GROUP_UNABLE, /* running, without any list */
 	KITH_HUBS_GROUP_COUNT	/* also the group of a member that has left */
 };
 
-/* Returns whether the member's release ignores signed hubs in a full mesh, as 1.7.0 does. */
-bool kith_hubs_is_too_old(const struct kith_member *m);
 enum kith_hubs_group kith_hubs_group_of(const struct kith_node *node, const struct kith_member *m);
 
 #endif

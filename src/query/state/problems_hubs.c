@@ -10,13 +10,6 @@
 
 enum { NAMES_TEXT = 2 * KITH_NAME_MAX + 16, HINT_TEXT = KITH_ADDR_TEXT_MAX + 100 };
 
-enum { CONVERSION_PROTOCOL = 5 };
-
-bool kith_hubs_is_too_old(const struct kith_member *m)
-{
-	return m->proto_max < CONVERSION_PROTOCOL && m->status != KITH_STATUS_LEFT;
-}
-
 enum kith_hubs_group kith_hubs_group_of(const struct kith_node *node, const struct kith_member *m)
 {
 	const enum kith_hubs_state state = kith_node_hubs_of(node, &m->mid);
@@ -26,7 +19,7 @@ enum kith_hubs_group kith_hubs_group_of(const struct kith_node *node, const stru
 		return KITH_HUBS_GROUP_COUNT;
 	if (state == KITH_HUBS_FOLLOWED)
 		return KITH_HUBS_GROUP_FOLLOWING;
-	if (state == KITH_HUBS_NONE && (is_running || kith_hubs_is_too_old(m)))
+	if (state == KITH_HUBS_NONE && is_running)
 		return KITH_HUBS_GROUP_UNABLE;
 	return is_running ? KITH_HUBS_GROUP_WAITING : KITH_HUBS_GROUP_ABSENT;
 }
@@ -205,5 +198,5 @@ void kith_problems_of_hubs(struct kith_condition *s)
 	lagging_members(s, KITH_HUBS_GROUP_WAITING, "not reached the newest hubs yet", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_ABSENT, "been away since the hubs changed", NULL);
 	lagging_members(s, KITH_HUBS_GROUP_UNABLE, "no signed hubs",
-			"check network.mesh and the version on each such member");
+			"check network.mesh on each such member");
 }
