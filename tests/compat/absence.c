@@ -43,7 +43,6 @@ static void the_member_record(void **state)
 	assert_int_equal(kith_member_body_absence(&read), KITH_ABSENCE_MODE_AUTO);
 }
 
-/* The drain has one of the two bits that 1.7.0 passes over, as the test above shows. */
 static void the_drain(void **state)
 {
 	const uint8_t wanted[45] = {[34] = KITH_MEMBER_ALIVE, [PROFILE_AT] = 0x52};
@@ -59,7 +58,6 @@ static void the_drain(void **state)
 	assert_memory_equal(bytes, wanted, len);
 }
 
-/* 1.7.0 reads neither the bit nor the comment. */
 static void the_metered_mark(void **state)
 {
 	static struct kith_idfile ticket = {.cluster = "vectors",

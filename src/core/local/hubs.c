@@ -144,7 +144,7 @@ static bool is_known_to_run(const struct kith_peer *p)
 	return kith_peer_is_up(p) && (p->heard_session || p->is_reached);
 }
 
-/* A cluster that 1.7.0 has left with both meshes must not change by an upgrade alone. */
+/* A list stored before 2.0.0 converts no member, because its cluster may have both meshes. */
 static bool orders_conversion(struct kith_bytes bytes)
 {
 	struct kith_hub_list l;

@@ -48,7 +48,7 @@ struct kith_nat {
 	struct kith_nat_result result;
 	bool is_restored;    /* no member has confirmed result.outer to this process */
 	bool is_known;	     /* members knew the inner address before this process */
-	bool may_be_settled; /* the snapshot has answers but no result, like those of 1.7.0 */
+	bool may_be_settled; /* the snapshot has answers but no result, as before 2.0.0 */
 	bool is_proven;	     /* a seed has reached it, or has seen no NAT */
 	bool has_met_seed;   /* a seed has answered, so the node is not the first hub */
 	kith_us reached_at;  /* when a member first reached the inner address, or KITH_NEVER */

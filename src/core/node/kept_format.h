@@ -15,8 +15,8 @@ enum {
 enum { FLAG_VERDICT = 1 << 4 }; /* of a tombstone; the branches of a hub depend on its verdicts */
 enum { FLAG_HUB = 1 << 5, FLAG_REACHED = 1 << 6 };
 enum { FLAG_LATER_ADDRESS = 1 << 4, FLAG_PATH_OPEN = 1 << 7 }; /* of a member, with FLAG_REACHED */
-/* The row of a mark with the result of core/local/nat.h. Its digest has the highest bit set, so 1.7.0
- * takes the row for a lost address of great age, and drops it. */
+/* The row of a mark with the result of core/local/nat.h. Stored digests have the highest bit set,
+ * so none is 0. */
 enum { ROW_NAT = 1 << 7, ROW_ALONE = 1 << 0, ROW_MARKED = 1 << 1, ROW_SETTLED = 1 << 2 };
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5, FORMER = 6 };
 static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&

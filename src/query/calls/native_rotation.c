@@ -10,7 +10,8 @@
 enum { NAMES_MAX = 100 };
 enum group { CONFIRMED, WAITING, AHEAD, ABSENT, TOO_OLD, GROUP_COUNT };
 
-/* An old member that has failed counts as too old, because it may return. */
+/* A rotation would lock such a member out, and the floor must never split a cluster. An old member
+ * that has failed counts too, because it may return. */
 static enum group group_of(const struct kith_node *node, const struct kith_member *m,
 			   uint64_t number)
 {

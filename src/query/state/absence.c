@@ -25,7 +25,8 @@ static bool are_services_drained(const struct kith_directory *d, const struct ki
 }
 
 /* A shutdown drains all services, so they show an operator's intent only after a plain stop. That
- * is how an embedded member drains itself. A record that cannot state a drain may hide one. */
+ * is how an embedded member drains itself. The snapshot can hold the record of a host that shut down
+ * before 2.0.0, and such a record may hide a drain. */
 static bool is_excused(const struct kith_app *s, const struct kith_member *m)
 {
 	if (m->drained)

@@ -218,7 +218,7 @@ static enum kith_exit mend(struct step *s)
 				kith_reply_bool(s->request->root, "drops_seeds", false), &result);
 	kith_write_key_bool(s->reply, "keys", result.has_new_keys);
 	kith_write_key_bool(s->reply, "seeds", result.has_new_seeds);
-	kith_write_key_bool(s->reply, "absence", result.has_new_defaults); /* named so by 1.7.0 */
+	kith_write_key_bool(s->reply, "absence", result.has_new_defaults); /* or network.metered */
 	kith_write_key_bool(s->reply, "alone", result.is_alone);
 	return s->c->failure.exit;
 }

@@ -69,7 +69,7 @@ static void a_shutdown_is_overdue_after_15_minutes(void **state)
 	m->absence_mode = KITH_ABSENCE_MODE_SLEEP;
 	expect_overdue(false);
 	m->absence_mode = KITH_ABSENCE_MODE_AUTO;
-	m->proto_max = 4; /* 1.7.0 cannot state its drain */
+	m->proto_max = 4; /* a stored record of 1.7.0 cannot state its drain */
 	expect_overdue(false);
 }
 
