@@ -15,8 +15,6 @@
 : "${cache:?}" "${work:?}" "${tap_failed:?}"
 
 release=${previous:?}
-version=$(sed -n 's/^AC_INIT(.kith., .\(.*\).)$/\1/p' "$top_srcdir/configure.ac")
-protocol=$(awk '$2 == "KITH_PROTOCOL_MAX" { print $3 }' "$top_srcdir/include/kith/kith.h")
 addresses='web-1:1 web-2:2 web-3:3 web-4:4 web-5:5 web-6:6 web-7:7 db-1:11 a:21 b:22 admin:99'
 first='web-1 web-2 web-3 web-4'
 
@@ -53,10 +51,11 @@ watch_lookups() {
 	need "lookups run on $1" until_true test -e "$work/$1/root/watching"
 }
 
-# shows_upgraded COUNT: until a release raises the version, only the protocol tells this build from the previous one.
+# shows_upgraded COUNT: that many members run the build of old-1, which is upgraded first. Until a release
+# raises the version, only that id tells this build from the previous one.
 shows_upgraded() {
-	on old-3 "for name in \$(kith --plain members version=$version | cut -f2); do kith --json why \$name; done >why
-		grep -oE '.protocol_max.: ?$protocol\\>' why | wc -l | grep -x $1"
+	on old-3 "kith --plain status --all | cut -f2,4 >builds
+		grep -cw -e \"\$(grep -w old-1 builds | cut -f2)\" builds | grep -x $1; test \$(wc -l <builds) = 3"
 }
 
 # ---- fresh hosts

@@ -4,7 +4,7 @@
 # The previous release, which is the only one that the long cases build. Source this file.
 # After a release, set its commit here, and empty contrib/check.d/old-tests.expected.
 
-previous=10ba71b7 # 1.7.0
+previous=6e7455c4 # 2.0.0
 
 # unpack_previous DIRECTORY: puts its source there.
 unpack_previous() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""A host's drain beside members of the previous release, whose daemon is $OLD_KITHD."""
+"""Drains beside members of the previous release, whose daemon is $OLD_KITHD, and across a downgrade."""
 
 import os
 import signal
@@ -58,4 +58,29 @@ def mixed():
           {absence for _, _, absence in absences} == {"offline"}, absences)
 
 
-run(mixed)
+def timed():
+    clock = Clock("all")
+    host = found(clock, "first")
+    host.start()
+    host.kith("register", "db:5432")
+    host.kith("drain", "db", "--duration", "2h")
+
+    def instances():
+        return host.ask("services", "db", "--all").get("services")
+
+    def restart(kithd, hours):
+        host.stop(signal.SIGTERM)
+        clock.set(hours / 24)
+        host.kithd = kithd
+        host.start()
+        until(instances)
+        return instances()[0]
+
+    check("a timed drain outlasts a downgrade", restart(OLD, 0)["maintenance"])
+    check("and the next upgrade", restart(NEW, 0)["maintenance"])
+    restart(OLD, 0)
+    restart(NEW, 3)
+    check("it still ends in time", host.kith("wait", "service db==1", code=None).returncode == 0)
+
+
+run(mixed, timed)

@@ -12,31 +12,32 @@ OLD = Path(os.environ["OLD_KITHD"]).resolve()
 os.umask(0o077)
 
 
+def restart(host, kithd):
+    host.stop(signal.SIGTERM)
+    check(f"{host.name} has seen no failure", "member.failed" not in host.log.read_text())
+    host.kithd = kithd
+    host.start()
+
+
 def mixed():
     clock = Clock("all")
-    hub, old, shop = Host("hub", clock, OLD), Host("old", clock, OLD), Host("shop", clock)
+    hub, shop = Host("hub", clock, OLD), Host("shop", clock)
+
+    def rests():
+        until(lambda: hub.sees(shop) and shop.sees(hub))
+        return until(lambda: shop.rounds_in(5) == 0, 60)
+
     shop.kith("init", "prod", "--no-member", "--mesh", "partial", "--seed", hub.listen)
     hub.install(shop.kith("admit", "hub").stdout, "--first")
+    shop.install(shop.kith("admit", "shop", "--metered", "yes").stdout)
     hub.start()
-    for host in old, shop:
-        host.install(shop.kith("admit", host.name, "--metered", "yes").stdout)
     shop.start()
-    check("an old hub accepts the mark", until(lambda: hub.sees(shop)))
-    check("and gets full pings", shop.rounds_in(30) >= 29)
+    check("a new branch rests with an old hub", rests())
 
-    hub.stop(signal.SIGTERM)
-    hub.kithd = BUILD / "kithd"
-    hub.start()
-    until(lambda: shop.sees(hub))
-    check("the branch rests after the upgrade of its hub", until(lambda: shop.rounds_in(5) == 0, 60))
-
-    old.start()
-    check("the old release starts from a file with the default",
-          until(lambda: old.sees(shop) and shop.sees(old)))
-    check("it ignores that default, and the branch probes it",
-          old.rounds_in(25) >= 24 and shop.rounds_in(10) >= 9)
-    check("nobody has failed",
-          all("member.failed" not in host.log.read_text() for host in (hub, old, shop)))
+    restart(hub, BUILD / "kithd")
+    restart(shop, OLD)
+    check("an old branch rests with a new hub", rests())
+    check("nobody has failed", all("member.failed" not in host.log.read_text() for host in (hub, shop)))
 
 
 run(mixed)

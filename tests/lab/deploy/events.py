@@ -288,5 +288,5 @@ async def timed_drain(site):
 
 EVENTS = {event.__name__: event
           for event in (deployment, broken, rollback, reboot, maintenance, crash, power)}
-# These need kith override, which the previous release lacks, so they are no rows of the table.
+# Only case_deploy.py runs these; they are no rows of the table.
 ALL_EVENTS = {**EVENTS, **{event.__name__: event for event in (canary, blue_green, timed_drain)}}
