@@ -60,7 +60,7 @@ static bool has_other_authorities(const struct kith_unlisted_search *s)
 
 	for (const struct kith_delegation *d = chain->all; d < chain->all + chain->count; d++)
 		if (!d->is_retired && !kith_same_id(&d->id, s->author) &&
-		    (d->is_anchor || (d->scope.flags != 0 && d->scope.until > time(NULL) &&
+		    (d->is_anchor || (d->scope.flags != 0 && d->scope.until > (int64_t)time(NULL) &&
 				      (d->scope.flags & KITH_VOUCH_TICKET) == 0)))
 			return true;
 	return false;
@@ -105,7 +105,7 @@ static void add_host(struct kith_unlisted *u, const struct kith_signed_entry *e)
 
 	h->id = e->id;
 	memcpy(h->name, e->cert.name, sizeof(h->name));
-	h->is_expired_in_log = e->cert.not_after <= time(NULL);
+	h->is_expired_in_log = e->cert.not_after <= (int64_t)time(NULL);
 }
 
 enum kith_exit kith_unlisted_find(struct kith_cli *c, const struct kith_unlisted_search *search,
