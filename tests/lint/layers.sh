@@ -78,7 +78,7 @@ doors_of() {
 # Headers from outside. A room that lists "*" may use the whole C library and the system's, but of
 # other people's libraries only those it names.
 headers_of() {
-	pure="assert.h inttypes.h limits.h stdalign.h stdarg.h stdbool.h stddef.h stdint.h stdlib.h
+	pure="assert.h inttypes.h limits.h stdarg.h stdbool.h stdckdint.h stddef.h stdint.h stdlib.h
 		string.h"
 	case $1 in
 	base) echo "$pure" config.h time.h ;; # date.c
