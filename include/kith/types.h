@@ -13,7 +13,8 @@
 extern "C" {
 #endif
 
-#if defined(__STDC_VERSION__) && __STDC_VERSION__ >= 202311L
+/* Only kith's own build takes the attribute of C23, because that must begin a declaration. */
+#if defined(KITH_IN_TREE)
 #define KITH_MUST_USE [[nodiscard]]
 #elif defined(__GNUC__)
 #define KITH_MUST_USE __attribute__((warn_unused_result))
