@@ -44,7 +44,7 @@ check "and names the cure" says \
 mkdir bin && ln -s ../gcc bin/gcc && ln -s ../gcc bin/cc
 sed 's/ -w .* "/ "/' gcc | sed "s|^exec|PATH='$PATH' exec|" >bin/gcc-16 && chmod +x bin/gcc-16
 sed -i "s|^exec|PATH='$PATH' exec|" gcc
-(unset CC && PATH=$tmp/bin:$PATH stops PKG_CONFIG="$tmp/old")
+(unset CC && PATH=$tmp/bin:$PATH stops --host="$(uname -m)-linux-gnu" PKG_CONFIG="$tmp/old")
 check "it passes over an old default compiler" grep -x "CC='gcc-16'" config.log
 
 check "configure stops" stops PKG_CONFIG="$tmp/old" ac_cv_header_ev_h=no ac_cv_header_uthash_h=no
