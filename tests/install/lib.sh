@@ -69,7 +69,7 @@ bootstrap() {
 	http_proxy=${http_proxy-} unshare --mount debootstrap --variant=minbase "${2-$own_suite}" \
 		"$work/base" "${mirror:?apt knows no Debian mirror: run apt-get update}" || return
 	[ -z "${http_proxy-}" ] || echo "Acquire::http::Proxy \"$http_proxy\";" >"$work/base/etc/apt/apt.conf"
-	# An installed Debian has this archive too, and some releases have their clang-22 only there.
+	# An installed Debian has this archive too, and Debian 12 has clang-22 only there.
 	apt-get indextargets --format "deb \$(REPO_URI) ${2-$own_suite}-security main" 'Origin: Debian' \
 		"Codename: $own_suite-security" | head -n 1 >>"$work/base/etc/apt/sources.list"
 	echo force-unsafe-io >"$work/base/etc/dpkg/dpkg.cfg.d/fast"
