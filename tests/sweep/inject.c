@@ -266,6 +266,7 @@ WRAP(ssize_t, __read_chk, (int fd, void *p, size_t n, size_t max), (fd, p, n, ma
 WRAP(ssize_t, __pread_chk, (int fd, void *p, size_t n, off_t at, size_t max), (fd, p, n, at, max),
      fails("read", fd, NULL), -1)
 WRAP(int, __open_2, (const char *path, int flags), (path, flags), fails("open", HERE), -1)
+WRAP(int, __openat_2, (int fd, const char *path, int flags), (fd, path, flags), fails("open", fd, path), -1)
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 WRAP(ssize_t, read, (int fd, void *p, size_t n), (fd, p, n), fails("read", fd, NULL), -1)
 WRAP(ssize_t, pread, (int fd, void *p, size_t n, off_t at), (fd, p, n, at), fails("read", fd, NULL), -1)
