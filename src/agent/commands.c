@@ -2,6 +2,8 @@
 /* The agent's accessors, tags and services. */
 #include "agent/agent.h"
 #include "host/clock.h"
+#include <stdlib.h>
+#include <string.h>
 
 int kith_agent_fd(const struct kith_agent *a)
 {
@@ -30,6 +32,27 @@ int kith_agent_set_tags(struct kith_agent *a, const char *const *tags)
 	return error != 0 ? error : kith_node_tags(a->node, kith_clock_now(), encoded);
 }
 
+/* Omits kith-socket, which a program may have copied from a record. */
+static int encode_meta(const char *const *pairs, uint8_t *out, size_t *len)
+{
+	static const char omitted[] = "kith-socket=";
+	size_t count = 0, kept = 0;
+	const char **copy;
+	int error;
+
+	while (pairs != NULL && pairs[count] != NULL)
+		count++;
+	copy = calloc(count + 1, sizeof(*copy));
+	if (copy == NULL)
+		return KITH_ENOMEM;
+	for (size_t i = 0; i < count; i++)
+		if (strncmp(pairs[i], omitted, strlen(omitted)) != 0)
+			copy[kept++] = pairs[i];
+	error = kith_tags_encode(copy, out, len);
+	free(copy);
+	return error;
+}
+
 int kith_agent_register(struct kith_agent *a, const struct kith_agent_service *service)
 {
 	uint8_t addrs[KITH_RECORD_MAX], ports[KITH_RECORD_MAX];
@@ -56,7 +79,7 @@ int kith_agent_register(struct kith_agent *a, const struct kith_agent_service *s
 	if (error == 0)
 		error = kith_texts_encode(service->tags, tags, &def.tags.len);
 	if (error == 0)
-		error = kith_tags_encode(service->meta, meta, &def.meta.len);
+		error = encode_meta(service->meta, meta, &def.meta.len);
 	if (kith_agent_is_inherited(a))
 		return KITH_ESTATE;
 	kith_poller_wake_at(&a->poller, 0);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* agent/services.h: passes the program's services to the node. As in kithd, a service at the member's
- * addresses is critical while its server listens only on loopback, so the agent keeps a copy of it. */
+/* agent/services.h: passes the program's services to the node. As in kithd, the record of a service
+ * at the member's addresses follows its sockets (base/listening.h), so the agent keeps a copy of it. */
 #ifndef KITH_AGENT_SERVICES_H
 #define KITH_AGENT_SERVICES_H
 

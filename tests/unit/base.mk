@@ -9,6 +9,7 @@ unit_tests += \
 	%D%/base/test_base_glob \
 	%D%/base/test_base_heap \
 	%D%/base/test_base_list \
+	%D%/base/test_base_listening \
 	%D%/base/test_base_map \
 	%D%/base/test_base_mem \
 	%D%/base/test_base_rendezvous \
