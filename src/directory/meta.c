@@ -22,9 +22,15 @@ bool kith_meta_key_is(struct kith_bytes key, enum kith_meta_flag flag)
 bool kith_meta_next_shown(struct kith_bytes meta, size_t *at, struct kith_bytes *key,
 			  struct kith_bytes *value)
 {
-	while (kith_tag_next(meta, at, key, value))
-		if (!kith_meta_key_is(*key, KITH_META_INTERNAL))
+	const char *fail_open = kith_meta_fields[KITH_META_FAIL_OPEN].key;
+	bool follows_socket = false;
+
+	while (kith_tag_next(meta, at, key, value)) {
+		if (!kith_meta_key_is(*key, KITH_META_INTERNAL) &&
+		    !(follows_socket && kith_bytes_are(*key, fail_open)))
 			return true;
+		follows_socket = kith_bytes_are(*key, kith_meta_fields[KITH_META_SOCKET].key);
+	}
 	return false;
 }
 

@@ -28,7 +28,7 @@ SIZES, GROWTH_MAX = (1000, 10000), 15
 NOISE_MS = 2  # a shorter turn counts as this long
 OUTAGE_S, RETURN_S, WATCH_S = 30, 15, 12
 PAGE = ["/kith/v1/" + call for call in (
-    "status", "counts", "services?limit=500&filter=state=critical+meta.kith-fail-open=true",
+    "status", "counts", "services?limit=500&filter=state=critical",
     "members?limit=500", "members/h",
     "members?limit=250&filter=state=suspect,failed,quarantined+not+state=asleep,offline,replaced,departed")]
 Cost = tuple[float, float]

@@ -283,7 +283,7 @@ const share = c => excused(c) === c.instances ? "absent" : c.failsOpen || c.usab
 /* A service that fails open counts critical instances as usable, but has lost all. */
 async function askCounts(words) {
 	const {counts, total} = await ask("counts", words);
-	const {services} = await ask("services", {limit: LIMIT, filter: "state=critical meta.kith-fail-open=true"});
+	const {services} = await ask("services", {limit: LIMIT, filter: "state=critical"});
 	const open = new Set(services.filter(s => s.usable).map(s => s.name));
 	return {total, counts: counts.map(c => ({...c, failsOpen: open.has(c.name)}))};
 }
