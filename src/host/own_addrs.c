@@ -52,3 +52,16 @@ bool kith_own_addrs_has(struct kith_own_addrs *own, struct kith_addr addr)
 	return own->all != NULL &&
 	       bsearch(&addr, own->all, own->count, sizeof(addr), compare_addrs) != NULL;
 }
+
+bool kith_own_addrs_pick_ipv4(struct kith_own_addrs *own, struct kith_addr *addr)
+{
+	if (own->all == NULL)
+		list_addrs(own);
+	for (size_t i = 0; own->all != NULL && i < own->count; i++) {
+		if (own->all[i].family == 4 && !kith_addr_is_loopback(&own->all[i])) {
+			*addr = kith_addr_make(4, own->all[i].ip, addr->port);
+			return true;
+		}
+	}
+	return false;
+}

@@ -13,6 +13,8 @@ struct kith_own_addrs {
 
 /* Ignores the port. Returns false if the system does not list the interfaces. */
 bool kith_own_addrs_has(struct kith_own_addrs *own, struct kith_addr addr);
+/* Sets the host of *addr to an IPv4 address outside loopback. Returns false if there is none. */
+bool kith_own_addrs_pick_ipv4(struct kith_own_addrs *own, struct kith_addr *addr);
 /* Frees the list, so that the next question reads it again. */
 void kith_own_addrs_clear(struct kith_own_addrs *own);
 

@@ -102,7 +102,7 @@ void kith_descendants_find(struct kith_pids *set, bool omits_daemons)
 	closedir(processes);
 }
 
-static bool may_hold(pid_t pid, const char *wanted)
+static bool may_hold(pid_t pid, const char *wanted, bool if_hidden)
 {
 	char path[32], target[32];
 	const struct dirent *entry;
@@ -112,11 +112,11 @@ static bool may_hold(pid_t pid, const char *wanted)
 	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
 	files = opendir(path);
 	if (files == NULL)
-		return !is_exiting(pid);
+		return if_hidden && !is_exiting(pid);
 	while (!may && (entry = readdir(files)) != NULL) {
 		const ssize_t len = readlinkat(dirfd(files), entry->d_name, target, sizeof(target));
 
-		may = len < 0 ? errno == EACCES
+		may = len < 0 ? if_hidden && errno == EACCES
 			      : (size_t)len == strlen(wanted) &&
 					memcmp(target, wanted, (size_t)len) == 0;
 	}
@@ -124,7 +124,7 @@ static bool may_hold(pid_t pid, const char *wanted)
 	return may;
 }
 
-bool kith_descendants_may_hold(pid_t ancestor, uint32_t socket_inode)
+bool kith_descendants_hold(pid_t ancestor, uint32_t socket_inode, bool if_hidden)
 {
 	DIR *processes = opendir("/proc");
 	bool may = false, has_any = false;
@@ -132,16 +132,16 @@ bool kith_descendants_may_hold(pid_t ancestor, uint32_t socket_inode)
 	char wanted[32];
 
 	if (processes == NULL)
-		return true;
+		return if_hidden;
 	snprintf(wanted, sizeof(wanted), "socket:[%lu]", (unsigned long)socket_inode);
 	while (!may && (entry = readdir(processes)) != NULL) {
 		const pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
 
 		if (depth_below(ancestor, pid) > 0) {
 			has_any = true;
-			may = may_hold(pid, wanted);
+			may = may_hold(pid, wanted, if_hidden);
 		}
 	}
 	closedir(processes);
-	return may || !has_any;
+	return may || (if_hidden && !has_any);
 }

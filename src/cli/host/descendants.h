@@ -25,7 +25,8 @@ unsigned kith_descendant_depth(pid_t pid);
 bool kith_descendant_is_filter(pid_t pid);
 /* Adds the descendants to the set. A daemon is a process in another session. */
 void kith_descendants_find(struct kith_pids *set, bool omits_daemons);
-/* Returns true if a process below the ancestor has this socket open, or if /proc hides the answer. */
-bool kith_descendants_may_hold(pid_t ancestor, uint32_t socket_inode);
+/* Returns true if a process below the ancestor has this socket open, and `if_hidden` if /proc hides
+ * the answer. */
+bool kith_descendants_hold(pid_t ancestor, uint32_t socket_inode, bool if_hidden);
 
 #endif

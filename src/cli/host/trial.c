@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: ISC */
+#include "cli/host/trial.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* Returns a new socket, or -1. *error gets the result of connect(2) or bind(2). */
+static int start(const struct kith_addr *a, bool connects, int *error)
+{
+	const uint16_t port = connects ? htons(a->port) : 0;
+	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = port};
+	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = port};
+	const bool is_v4 = a->family == 4;
+	const struct sockaddr *to =
+		is_v4 ? (const struct sockaddr *)&v4 : (const struct sockaddr *)&v6;
+	const int fd =
+		socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const socklen_t size = is_v4 ? sizeof(v4) : sizeof(v6);
+
+	memcpy(&v4.sin_addr, a->ip, sizeof(v4.sin_addr));
+	memcpy(&v6.sin6_addr, a->ip, sizeof(v6.sin6_addr));
+	*error = fd < 0 || (connects ? connect(fd, to, size) : bind(fd, to, size)) != 0 ? errno : 0;
+	return fd;
+}
+
+bool kith_trial_bind(const struct kith_addr *a)
+{
+	int error;
+	const int fd = start(a, false, &error);
+
+	if (fd >= 0)
+		close(fd);
+	return error == 0;
+}
+
+enum kith_trial kith_trial_connect(const struct kith_addr *a, int watch_ms)
+{
+	int error;
+	const int fd = start(a, true, &error);
+	enum kith_trial got;
+
+	if (fd < 0)
+		return KITH_TRIAL_SILENT;
+	if (error == EINPROGRESS && poll(&(struct pollfd){fd, POLLOUT, 0}, 1, KITH_TRIAL_MS) == 1)
+		(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
+	if (error != 0)
+		got = error == ECONNREFUSED ? KITH_TRIAL_REFUSED
+		      : error == ECONNRESET ? KITH_TRIAL_CLOSED
+					    : KITH_TRIAL_SILENT;
+	else if (watch_ms > 0 && poll(&(struct pollfd){fd, POLLIN, 0}, 1, watch_ms) == 1 &&
+		 recv(fd, &(char){0}, 1, 0) <= 0)
+		got = KITH_TRIAL_CLOSED;
+	else
+		got = KITH_TRIAL_ACCEPTED;
+	close(fd);
+	return got;
+}
