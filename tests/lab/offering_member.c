@@ -6,12 +6,13 @@
 static bool register_all(struct kith_agent *agent, const char *address)
 {
 	const char *const addrs[] = {address, NULL}, *const tags[] = {"v2", NULL};
+	const char *const copied[] = {"kith-socket=tcp", "kith-fail-open=true", NULL};
 	const struct kith_agent_service all[] = {
 		{.name = "gone", .port = 80},
 		{.name = "dropped", .port = 80},
 		{.name = "web", .port = 80},
 		{.name = "forwarded", .port = 80},
-		{.name = "forwarded", .port = 80, .addrs = addrs},
+		{.name = "forwarded", .port = 80, .addrs = addrs, .meta = copied},
 		{.name = "updated", .port = 80},
 		{.name = "updated",
 		 .port = 80,
