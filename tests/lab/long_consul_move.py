@@ -278,7 +278,7 @@ def use_kith(site):
     wait_for(lambda: not site.proxy.succeeds("curl 127.0.0.1:8000"), 30, "Traefik follows kithd")
     (site.place / "db-is-down").touch()
     wait_for(lambda: site.proxy.succeeds("kith services db health=critical"), 30,
-             "the script check runs, and its status 1 is critical, because db has no socket")
+             "the script check runs, and its failure is critical")
 
 
 def lose_the_rules(site):
