@@ -151,7 +151,7 @@ int kith_keep_restore(struct kith_daemon *d, uint32_t epoch, struct kith_report 
 	}
 	if (result == KITH_FILE_OK)
 		result = kith_name_file_restore(d, r);
-	kith_path_tests_restore(d);
+	kith_dialer_restore(d);
 	d->offering.file.epoch = epoch;
 	return kith_file_exit_code(result);
 }

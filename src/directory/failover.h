@@ -44,6 +44,10 @@ const struct kith_failover_entry *kith_failover_choose(struct kith_directory *d,
 						       const struct kith_failover *list,
 						       bool only_passing,
 						       enum kith_purpose purpose);
+/* Reports a lookup of the entries before the chosen one, which may be NULL, so that a closed port
+ * among them stays under test. Returns true if the answer should wait. */
+bool kith_failover_look_up(struct kith_directory *d, const struct kith_failover *list,
+			   const struct kith_failover_entry *chosen, kith_us now);
 
 /* Returns all instances of the entry's service; none if `e` is NULL. */
 struct kith_offer_range kith_failover_offers(const struct kith_directory *d,

@@ -17,7 +17,7 @@ enum { KITH_REVIEW_REVISITS = 256 }; /* unchanged members in one call */
 typedef void kith_review_f(void *ctx, const struct kith_offer *o, bool follows_status);
 
 struct kith_review {
-	struct kith_node *node; /* the directory's */
+	struct kith_node *node; /* the directory's; NULL leaves kith_node_rely() to the caller */
 	kith_us now;
 	bool is_watched;	/* a client waits for changes, so it still uses its last answers */
 	kith_review_f *changed; /* may be NULL; must not update the directory */
@@ -29,6 +29,8 @@ struct kith_review {
 void kith_review(struct kith_directory *d, const struct kith_review *r);
 /* Returns whether kith_review() has work. */
 bool kith_review_is_due(const struct kith_directory *d);
+/* Queues the owners of these instances. */
+void kith_review_owners(struct kith_directory *d, const struct kith_offer_range *range);
 /* Records that an answer was made from these instances. */
 void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *range);
 /* The same for each name that matches the glob. An empty glob matches all. It may pause. */

@@ -152,6 +152,10 @@ tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_host.la libkith_fi
 	libkith_json.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_environment.in
 
+fuzz_programs += %D%/fuzz_netstat
+tests_fuzz_fuzz_netstat_LDADD = libkith_host.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_netstat.in
+
 fuzz_programs += %D%/fuzz_hosts
 tests_fuzz_fuzz_hosts_LDADD = $(tests_fuzz_fuzz_environment_LDADD)
 EXTRA_DIST += %D%/fuzz_hosts.in

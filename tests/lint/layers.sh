@@ -30,7 +30,7 @@ rooms_of() {
 	directory) echo base directory ;;
 	query) echo base directory query ;;
 	files) echo base files ;;
-	host) echo base files host ;;
+	host) echo base files directory host ;;
 	agent) echo base files directory host agent ;;
 	fetch) echo fetch ;;
 	daemon) echo base files directory host query daemon ;;

@@ -26,6 +26,8 @@ tests_unit_directory_test_directory_candidates_LDADD = libkith_agent.la libkith_
 	$(churn_ldadd) $(PTHREAD_LIBS)
 unit_tests += %D%/directory/test_directory_closed
 tests_unit_directory_test_directory_closed_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
+unit_tests += %D%/directory/test_directory_closed_answers
+tests_unit_directory_test_directory_closed_answers_LDADD = $(tests_unit_directory_test_directory_closed_LDADD)
 unit_tests += %D%/directory/test_directory_families
 tests_unit_directory_test_directory_families_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/directory/test_directory_grade

@@ -83,7 +83,7 @@ void kith_services_failover(struct kith_request *r)
 		return;
 	}
 	used = kith_failover_choose(r->s->host.directory, list, false, KITH_FOR_ANSWER);
-	if (used != NULL && kith_wait_for_service(r, kith_bytes_of(used->service)))
+	if (kith_wait_for_failover(r, list, used))
 		return;
 	kith_reply_ok(r);
 	kith_write_key(&r->w, "failover");

@@ -169,7 +169,19 @@ bool kith_wait_for_tests(struct kith_request *r, bool is_pending)
 
 bool kith_wait_for_service(struct kith_request *r, struct kith_bytes name)
 {
-	return kith_wait_for_tests(r, kith_families_look_up(r->s->host.directory, name, r->t.now));
+	return kith_wait_for_tests(r, kith_directory_look_up(r->s->host.directory, name, r->t.now));
+}
+
+bool kith_wait_for_failover(struct kith_request *r, const struct kith_failover *list,
+			    const struct kith_failover_entry *chosen)
+{
+	struct kith_directory *d = r->s->host.directory;
+	const bool awaits_earlier = kith_failover_look_up(d, list, chosen, r->t.now);
+
+	return kith_wait_for_tests(
+		r, (chosen != NULL &&
+		    kith_directory_look_up(d, kith_bytes_of(chosen->service), r->t.now)) ||
+			   awaits_earlier);
 }
 
 void kith_wait_resume_lookups(struct kith_app *s)

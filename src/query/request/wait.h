@@ -7,6 +7,7 @@
 #ifndef KITH_QUERY_REQUEST_WAIT_H
 #define KITH_QUERY_REQUEST_WAIT_H
 
+#include "directory/failover.h"
 #include "query/request/request.h"
 
 /* Both functions are optional, and either may answer. */
@@ -50,11 +51,14 @@ bool kith_wait_knows_service(struct kith_request *r, struct kith_bytes name);
 /* Call it for an empty answer. Returns true if it is early: the request then waits for readiness. */
 bool kith_wait_withholds_empty(struct kith_request *r);
 
-/* Holds a lookup in the same way if `is_pending`, the result of kith_families_look_up(), and
+/* Holds a lookup in the same way if `is_pending`, the result of kith_directory_look_up(), and
  * returns that. */
 bool kith_wait_for_tests(struct kith_request *r, bool is_pending);
 /* Reports the lookup of a service, and does the same. */
 bool kith_wait_for_service(struct kith_request *r, struct kith_bytes name);
+/* Likewise for a failover list. `chosen` may be NULL. */
+bool kith_wait_for_failover(struct kith_request *r, const struct kith_failover *list,
+			    const struct kith_failover_entry *chosen);
 /* Lets those lookups run again. */
 void kith_wait_resume_lookups(struct kith_app *s);
 

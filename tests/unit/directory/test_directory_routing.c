@@ -275,6 +275,10 @@ static void a_list_uses_its_first_working_entry(void **state)
 	assert_string_equal(answer(), "abc");
 	assert_ptr_equal(kith_failover_choose(&d, &list, false, KITH_FOR_ANSWER), &list.entries[1]);
 	assert_ptr_equal(kith_failover_choose(&d, &list, true, KITH_FOR_ANSWER), &list.entries[2]);
+	web[0].weight = 0;
+	assert_string_equal(answer(), "abc");
+	assert_ptr_equal(kith_failover_choose(&d, &list, false, KITH_FOR_ANSWER), &list.entries[2]);
+	web[0].weight = 1;
 	report(0, "xxxxx");
 	report(1, "xxxxx"); /* held */
 	assert_string_equal(answer(), "bc");

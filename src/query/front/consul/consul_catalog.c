@@ -291,8 +291,10 @@ static void execute_query(struct kith_http_call *c)
 	    !kith_consul_ask_is_due(&ask, kith_failover_index(d, c->params[0])))
 		return;
 	used = kith_failover_choose(d, list, ask.only_passing, KITH_FOR_ANSWER);
-	if (used != NULL && awaits_tests(c, kith_bytes_of(used->service)))
+	if (kith_wait_for_failover(&c->r, list, used)) {
+		kith_http_answer(c, 0, NULL); /* as in awaits_tests() */
 		return;
+	}
 	kith_failover_select(d, used, ask.only_passing, &f);
 	if (!kith_consul_ask_decide(&ask, f.selection.range, &f.selection, add_usable) ||
 	    !kith_consul_ask_select(&ask))

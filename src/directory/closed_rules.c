@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: ISC */
+#include "base/time.h"
+#include "directory/closed_in.h"
+
+/* Each miss has two SYNs, and the last three or more. With 10 % loss each way, an open port fails
+ * with 0.19^5 = 2e-4, or with 0.19^7 = 9e-6 once it has accepted. */
+enum { FIRST_MISSES = 2, LATER_MISSES = 3 };
+enum { EXCUSES = KITH_PORT_AWAY | KITH_PORT_UNSEEN, OPEN_RESTS = 20, BACKOFF = 4 };
+
+#define REPEAT_US (3 * KITH_SECOND) /* the server may only be restarting */
+#define FAMILIES_FIRST_US (2 * KITH_SECOND)
+#define LAPSE_US (600 * KITH_SECOND)
+
+unsigned kith_port_misses(const struct kith_port_tests *t, unsigned facts)
+{
+	return (t->excuses & ~facts) != 0 ? 0 : t->misses;
+}
+
+unsigned kith_port_misses_left(const struct kith_port_tests *t, unsigned facts)
+{
+	const unsigned limit = t->was_open ? LATER_MISSES : t->has_no_route ? 1 : FIRST_MISSES;
+	const unsigned misses = kith_port_misses(t, facts);
+
+	return misses < limit ? limit - misses : 0;
+}
+
+/* A server on UDP refuses TCP and works, and a firewall may deny kithd what it allows the clients. */
+bool kith_port_is_backed(const struct kith_port_tests *t, unsigned facts)
+{
+	const bool has_no_gossip = (facts & KITH_PORT_NO_GOSSIP) != 0 &&
+				   (facts & (KITH_PORT_TCP | KITH_PORT_PROVEN)) != 0;
+
+	return t->has_no_route || (facts & KITH_PORT_IS_GOSSIP) != 0 ||
+	       ((facts & KITH_PORT_TCP) != 0 && (facts & KITH_PORT_PROVEN) != 0) ||
+	       (t->result == KITH_DIAL_SILENT && (has_no_gossip || (facts & KITH_PORT_AWAY) != 0));
+}
+
+bool kith_port_is_settling(const struct kith_port_tests *t, unsigned facts)
+{
+	if (t->misses == 0)
+		return t->is_urgent || (t->facts != 0 && (facts & ~t->facts & EXCUSES) != 0);
+	return t->is_urgent || (t->facts & ~facts & EXCUSES) != 0 ||
+	       (kith_port_misses_left(t, facts) > 0 && kith_port_is_backed(t, facts));
+}
+
+enum kith_port_verdict kith_port_verdict(const struct kith_port_tests *t, unsigned facts)
+{
+	const bool is_open = t->result == KITH_DIAL_ACCEPTED;
+	/* Tests of all the ports behind a wall would look like a scan. */
+	const bool is_presumed = (facts & KITH_PORT_WALLED) != 0 && !is_open;
+
+	if ((facts & KITH_PORT_SERVING) == 0)
+		return KITH_PORT_UNDECIDED;
+	if ((facts & KITH_PORT_VACANT) != 0)
+		return is_open && (t->facts & KITH_PORT_UNSEEN) != 0 ? KITH_PORT_FORWARDED
+								     : KITH_PORT_UNDECIDED;
+	if ((kith_port_misses_left(t, facts) > 0 && !is_presumed) || !kith_port_is_backed(t, facts))
+		return KITH_PORT_UNDECIDED;
+	return t->was_open && t->tested_at - t->missed_at < LAPSE_US ? KITH_PORT_LAPSED
+								     : KITH_PORT_CLOSED;
+}
+
+static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)
+{
+	const kith_us missing_us = t->tested_at - t->missed_at;
+	const bool decides =
+		(facts & KITH_PORT_VACANT) != 0 || (t->misses > 0 && kith_port_is_backed(t, facts));
+
+	if (t->facts == 0)
+		return (facts & KITH_PORT_HAS_FAMILIES) != 0 ? FAMILIES_FIRST_US : 0;
+	if (kith_port_is_settling(t, facts))
+		return REPEAT_US;
+	if (!decides || (facts & KITH_PORT_IS_GOSSIP) != 0)
+		rest_us *= OPEN_RESTS;
+	if (t->misses == 0 || (facts & KITH_PORT_IS_GOSSIP) != 0)
+		return rest_us;
+	/* A test without a route sends nothing, and the route may only be changing. */
+	return kith_us_min(rest_us, kith_us_max(t->has_no_route ? REPEAT_US : KITH_PORT_REST_US,
+						decides ? missing_us : BACKOFF * missing_us));
+}
+
+kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)
+{
+	return (facts & KITH_PORT_SERVING) != 0 ? t->tested_at + gap_of(t, facts, rest_us)
+						: KITH_NEVER;
+}
+
+/* Of a gossip port only silence counts, because a kithd that restarts refuses connections. */
+void kith_port_record(struct kith_port_tests *t, unsigned facts, const struct kith_path_test *test)
+{
+	const enum kith_dial_result result = kith_path_test_result(test);
+	const unsigned misses = kith_port_misses(t, facts);
+	const bool is_open = result >= ((facts & KITH_PORT_IS_GOSSIP) != 0 ? KITH_DIAL_REFUSED
+									   : KITH_DIAL_ACCEPTED);
+
+	t->result = result;
+	t->has_no_route = test->has_no_route;
+	t->was_open |= is_open;
+	t->missed_at = misses > 0 ? t->missed_at : t->tested_at;
+	t->excuses = is_open ? 0 : (misses > 0 ? t->excuses : EXCUSES) & facts;
+	t->misses = is_open ? 0 : (uint8_t)(misses + (misses < LATER_MISSES));
+	t->facts = (uint16_t)facts;
+	t->is_urgent &= !is_open && kith_port_misses_left(t, facts) > 0;
+}

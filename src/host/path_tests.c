@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: ISC */
+#include "host/path_tests.h"
+#include "base/addr.h"
+#include "base/time.h"
+#include "directory/directory.h"
+#include "host/hanging.h"
+#include "host/sockaddr.h"
+#include "host/sockets.h"
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum { FILES_PER_PORT_TEST = 32 }; /* of the descriptor limit */
+
+/* For families.h. The kernel repeats a SYN after 1 s and 3 s, or each second. */
+#define GOSSIP_TIMEOUT_US (3500 * KITH_MS)
+#define PORT_TIMEOUT_US (1500 * KITH_MS)
+#define GRACE_US (100 * KITH_MS) /* how late a family may be while an answer waits */
+
+#define LOOK_GAP_US KITH_SECOND
+#define LIST_GAP_US (3 * KITH_SECOND)
+
+struct running {
+	struct kith_link link;
+	struct kith_path_test test;
+	struct dial {
+		struct running *of;
+		int fd; /* -1: it has ended */
+	} dials[2];
+	kith_us ends_at, grace_at;
+};
+
+static struct running *running_of(struct kith_link *link)
+{
+	return KITH_CONTAINER(link, struct running, link);
+}
+
+bool kith_path_tests_open(struct kith_path_tests *all)
+{
+	all->fd = epoll_create1(EPOLL_CLOEXEC);
+	if (all->fd < 0)
+		return false;
+	kith_list_init(&all->running);
+	all->ends_at = KITH_NEVER;
+	return true;
+}
+
+/* --- one test --- */
+
+static uint32_t *count_of(struct kith_path_tests *all, const struct kith_path_test *test)
+{
+	return test->timeout_us != 0 ? &all->port_tests : &all->family_tests;
+}
+
+/* A forked child may hold a copy of the socket, which would keep it in the epoll set. */
+static void hang_up(struct kith_path_tests *all, struct dial *d)
+{
+	if (d->fd < 0)
+		return;
+	(void)epoll_ctl(all->fd, EPOLL_CTL_DEL, d->fd, NULL);
+	close(d->fd);
+	d->fd = -1;
+}
+
+static void release(struct kith_path_tests *all, struct running *r)
+{
+	hang_up(all, &r->dials[0]);
+	hang_up(all, &r->dials[1]);
+	kith_list_remove(&r->link);
+	--*count_of(all, &r->test);
+	free(r);
+}
+
+static void conclude(struct kith_path_tests *all, kith_us now, const struct kith_path_test *test)
+{
+	if (test->timeout_us == 0) {
+		const int omitted = kith_families_conclude(all->directory, now, test);
+
+		if (all->on_families != NULL)
+			all->on_families(all->ctx, test, omitted);
+	}
+	kith_closed_conclude(all->directory, now, test);
+}
+
+/* The kernel chooses the source, as it does for a client. Returns 0, or why nothing was sent; EMFILE
+ * stands for any lack of resources. */
+static int dial(struct kith_path_tests *all, struct dial *d, const struct kith_addr *addr)
+{
+	static const struct linger reset = {.l_onoff = 1};
+	struct epoll_event event = {.events = EPOLLOUT, .data.ptr = d};
+	struct sockaddr_storage to;
+	socklen_t len;
+	int error = 0;
+
+	if (addr->family == 0)
+		return ENETUNREACH;
+	len = kith_sockaddr_write(addr, &to);
+	d->fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (d->fd < 0)
+		return errno == EAFNOSUPPORT ? errno : EMFILE;
+	(void)kith_socket_set(d->fd, IPPROTO_TCP, TCP_QUICKACK, 0);
+	(void)setsockopt(d->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	if (connect(d->fd, (struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS)
+		error = errno;
+	else if (epoll_ctl(all->fd, EPOLL_CTL_ADD, d->fd, &event) != 0)
+		error = EMFILE;
+	if (error != 0)
+		hang_up(all, d);
+	return error;
+}
+
+static kith_us round_trip_us(const struct kith_node *node, const struct kith_mid *mid)
+{
+	struct kith_member m;
+
+	return kith_node_member(node, mid, &m) == 0 && m.rtt >= 0 ? m.rtt : GRACE_US;
+}
+
+static void attend(struct kith_path_tests *all, const struct running *r)
+{
+	all->ends_at = kith_us_min(all->ends_at, kith_us_min(r->ends_at, r->grace_at));
+}
+
+static void start(struct kith_path_tests *all, kith_us now, struct kith_path_test *test)
+{
+	struct running *r = malloc(sizeof(*r));
+	int errors[2];
+
+	if (r == NULL) {
+		test->is_void = true;
+		conclude(all, now, test);
+		return;
+	}
+	*r = (struct running){.test = *test, .dials = {{r, -1}, {r, -1}}, .grace_at = KITH_NEVER};
+	kith_list_append(&all->running, &r->link);
+	++*count_of(all, test);
+	for (int i = 0; i < 2; i++)
+		errors[i] = dial(all, &r->dials[i], &test->to[i]);
+	r->test.has_no_route = errors[0] == ENETUNREACH && errors[1] == ENETUNREACH;
+	r->test.is_void = errors[0] == EMFILE || errors[1] == EMFILE;
+	for (int i = 0; i < 2 && r->test.is_void; i++)
+		hang_up(all, &r->dials[i]); /* half a test would blame one family */
+	if (test->timeout_us != 0)
+		r->ends_at = now + (r->test.has_no_route ? 0 : test->timeout_us);
+	else
+		r->ends_at = now + (test->port != 0 ? PORT_TIMEOUT_US : GOSSIP_TIMEOUT_US);
+	if (test->is_awaited)
+		r->grace_at = now + round_trip_us(all->directory->node, &test->mid) + GRACE_US;
+	attend(all, r);
+}
+
+/* Returns whether the test is over. One family that accepts is enough for closed.h. */
+static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
+{
+	struct running *r = d->of;
+	int error = EIO;
+
+	(void)getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
+	hang_up(all, d);
+	if (error == 0 || error == ECONNREFUSED) {
+		r->test.results[d - r->dials] = error == 0 ? KITH_DIAL_ACCEPTED : KITH_DIAL_REFUSED;
+		r->grace_at = r->test.is_awaited ? now + GRACE_US : KITH_NEVER;
+		attend(all, r);
+	}
+	return (r->dials[0].fd < 0 && r->dials[1].fd < 0) ||
+	       (error == 0 && r->test.timeout_us != 0);
+}
+
+/* --- all tests --- */
+
+void kith_path_tests_read(struct kith_path_tests *all, kith_us now)
+{
+	struct epoll_event event;
+
+	while (epoll_wait(all->fd, &event, 1, 0) == 1) {
+		struct dial *d = event.data.ptr;
+
+		if (take_reply(all, now, d)) {
+			conclude(all, now, &d->of->test);
+			release(all, d->of);
+		}
+	}
+}
+
+/* After a pause of this process, the replies precede the timeouts. */
+static void end_due(struct kith_path_tests *all, kith_us now)
+{
+	kith_path_tests_read(all, now);
+	all->ends_at = KITH_NEVER;
+	for (struct kith_link *l = all->running.next, *next; l != &all->running; l = next) {
+		struct running *r = running_of(l);
+
+		next = l->next;
+		if (now >= r->ends_at) {
+			conclude(all, now, &r->test);
+			release(all, r);
+			continue;
+		}
+		if (now >= r->grace_at) {
+			r->grace_at = KITH_NEVER;
+			kith_families_anticipate(all->directory, now, &r->test);
+		}
+		attend(all, r);
+	}
+}
+
+static bool has_room_for_port(const struct kith_path_tests *all)
+{
+	struct rlimit files;
+
+	return all->port_tests < KITH_PORT_TESTS_MIN ||
+	       (all->port_tests < KITH_PORT_TESTS_MAX && getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+		all->port_tests < files.rlim_cur / FILES_PER_PORT_TEST);
+}
+
+static bool is_under_test(const struct kith_path_tests *all, const struct kith_addr *to)
+{
+	for (struct kith_link *l = all->running.next; l != &all->running; l = l->next)
+		if (kith_addr_is_among(to, running_of(l)->test.to, 2))
+			return true;
+	return false;
+}
+
+static void look_for_hangs(struct kith_path_tests *all, kith_us now)
+{
+	const uint64_t former = all->repeated_syns;
+	struct kith_hanging h;
+
+	all->repeated_syns = kith_hanging_count_repeats();
+	all->look_at = now + (all->repeated_syns != former ? LIST_GAP_US : LOOK_GAP_US);
+	if (all->repeated_syns == former)
+		return;
+	kith_hanging_list(&h);
+	for (size_t i = h.count; i-- > 0;)
+		if (is_under_test(all, &h.to[i]))
+			h.to[i] = h.to[--h.count];
+	kith_closed_doubt(all->directory, now, h.to, h.count);
+}
+
+/* Without room for a further test, the end of a running one brings the next turn. */
+kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now)
+{
+	struct kith_directory *d = all->directory;
+	struct kith_path_test test;
+	kith_us due = KITH_NEVER;
+
+	if (now >= all->ends_at) {
+		end_due(all, now);
+		due = now;
+	}
+	if (d->closed.port_count > 0 && now >= all->look_at)
+		look_for_hangs(all, now);
+	while (all->family_tests < KITH_FAMILY_TESTS_MAX && kith_families_next(d, now, &test))
+		start(all, now, &test);
+	if (has_room_for_port(all) && kith_closed_next(d, now, &test))
+		start(all, now, &test);
+	if (all->family_tests < KITH_FAMILY_TESTS_MAX)
+		due = kith_us_min(due, kith_families_deadline(&d->families));
+	if (has_room_for_port(all))
+		due = kith_us_min(due, kith_closed_deadline(&d->closed));
+	if (d->closed.port_count > 0)
+		due = kith_us_min(due, all->look_at);
+	return kith_us_min(due, all->ends_at);
+}
+
+void kith_path_tests_close(struct kith_path_tests *all)
+{
+	if (!kith_list_has(&all->running))
+		return;
+	for (struct kith_link *l = all->running.next, *next; l != &all->running; l = next) {
+		next = l->next;
+		release(all, running_of(l));
+	}
+	close(all->fd);
+	all->running = (struct kith_link){0};
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * host/path_tests.h: makes the connections of directory/families.h and directory/closed.h, and
+ * reports the connections of other programs that hang.
+ *
+ * A connection is reset in place of the last packet of its handshake, so no server accepts it.
+ */
+#ifndef KITH_HOST_PATH_TESTS_H
+#define KITH_HOST_PATH_TESTS_H
+
+#include "base/list.h"
+#include <kith/types.h>
+
+struct kith_directory;
+struct kith_path_test;
+
+/* At once; each holds up to two descriptors. The tests of families have their own number, so that no
+ * waiting answer queues behind a silent port. */
+enum { KITH_FAMILY_TESTS_MAX = 16, KITH_PORT_TESTS_MIN = 32, KITH_PORT_TESTS_MAX = 256 };
+
+struct kith_path_tests {
+	/* The caller sets these. */
+	struct kith_directory *directory; /* borrowed; needed from the first turn on */
+	/* Optional. Gets each test of families, and the result of kith_families_conclude(). */
+	void (*on_families)(void *ctx, const struct kith_path_test *test, int omitted);
+	void *ctx;
+
+	int fd; /* when it is readable, call kith_path_tests_read() */
+	struct kith_link running;
+	uint32_t family_tests, port_tests;
+	kith_us ends_at; /* no running test needs attention earlier */
+	kith_us look_at; /* for connections that hang */
+	uint64_t repeated_syns;
+};
+
+/* Returns false with errno. */
+[[nodiscard]] bool kith_path_tests_open(struct kith_path_tests *all);
+/* Abandons the running tests. `all` may also be all zeros. */
+void kith_path_tests_close(struct kith_path_tests *all);
+/* Takes the replies that have arrived. */
+void kith_path_tests_read(struct kith_path_tests *all, kith_us now);
+/* Ends and starts the tests that are due, and returns the next deadline. That is `now` if a test has
+ * ended, because the directory then needs an update. */
+kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now);
+
+#endif
