@@ -98,6 +98,22 @@ static void an_answer_through_other_services_leaves_theirs_whole(void **state)
 		strstr(dns_world_told(&w, "both.service.consul", DNS_A), " CNAME both.service."));
 }
 
+/* A balancer sends nothing to an instance of weight 0. */
+static void an_idle_instance_keeps_no_answer_in_its_zone(void **state)
+{
+	struct kith_service *near = fake_node_offer(w.node, w.n1, "db", 1);
+	struct kith_service *far = fake_node_offer(w.node, w.n2, "db", 2);
+
+	(void)state;
+	w.config.prefer = KITH_DNS_PREFER_ZONE;
+	w.config.zone_min = 1;
+	dns_world_set(&w);
+	near->weight = 0;
+	assert_non_null(strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 1 2 "));
+	far->weight = 0;
+	assert_null(strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 0 2 "));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -107,6 +123,8 @@ int main(void)
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(
 			an_answer_through_other_services_leaves_theirs_whole, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(an_idle_instance_keeps_no_answer_in_its_zone,
+						set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
