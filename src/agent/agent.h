@@ -8,6 +8,7 @@
 #include "agent/pick.h"
 #include "agent/poller.h"
 #include "agent/services.h"
+#include "host/path_tests.h"
 #include "host/runtime.h"
 #include "host/tcp.h"
 #include "host/udp.h"
@@ -20,6 +21,8 @@ struct kith_agent {
 	struct kith_poller poller;
 	struct kith_agent_events events;
 	struct kith_pick_cache *picks;
+	struct kith_path_tests tests; /* of the ports that picks give out */
+	struct kith_poll_source replies;
 	struct kith_agent_services services;
 	pid_t pid; /* that opened it */
 	int end;   /* 0 while it is a member; then KITH_ESTATE or KITH_EREVOKED */

@@ -4,6 +4,7 @@
 #include "host/lookup.h"
 #include "base/lifetime.h"
 #include "base/time.h"
+#include "directory/review.h"
 #include "host/clock.h"
 #include "host/identity.h"
 #include <errno.h>
@@ -68,6 +69,13 @@ static void on_clock_set(struct kith_poll_source *source, uint32_t)
 	struct kith_agent *a = source->ctx;
 
 	kith_runtime_clock_set(&a->runtime);
+}
+
+static void on_replies(struct kith_poll_source *source, uint32_t)
+{
+	struct kith_agent *a = source->ctx;
+
+	kith_path_tests_read(&a->tests, kith_clock_now());
 }
 
 /* --- the hooks of the runtime ---------------------------------------------------------------- */
@@ -164,7 +172,7 @@ bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
 		on_saved, on_renewed, on_rotated, on_clock, on_readiness, NULL, on_hubs};
 	int pair[2], netlink_fd;
 
-	if (!kith_poller_open(&a->poller) ||
+	if (!kith_poller_open(&a->poller) || !kith_path_tests_open(&a->tests) ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
 		return false;
 	memcpy(a->lookup_fds, pair, sizeof pair);
@@ -183,6 +191,7 @@ bool kith_agent_loop_start(struct kith_agent *a, const struct kith_idfile *id,
 	kith_poller_wake_at(&a->poller, 0);
 	netlink_fd = kith_netwatch_fd(a->netwatch);
 	return watch(a, &a->lookups, a->lookup_fds[0], on_lookup) &&
+	       watch(a, &a->replies, a->tests.fd, on_replies) &&
 	       watch(a, &a->clock_set, a->runtime.clock_fd, on_clock_set) &&
 	       watch(a, &a->saver_done, kith_saver_fd(a->runtime.saver), on_saver_done) &&
 	       (netlink_fd < 0 || watch(a, &a->netlink, netlink_fd, on_netlink));
@@ -221,6 +230,19 @@ void kith_agent_output(struct kith_agent *a, const struct kith_out *out)
 
 /* --- the loop -------------------------------------------------------------------------------- */
 
+/* Runs the tests of the picked services, and returns their next deadline. */
+static kith_us test_ports(struct kith_agent *a, kith_us now)
+{
+	struct kith_directory *d = kith_pick_cache_directory(a->picks);
+	kith_us due;
+
+	if (d == NULL)
+		return KITH_NEVER;
+	a->tests.directory = d;
+	due = kith_path_tests_turn(&a->tests, now);
+	return kith_review_is_due(d) && kith_list_is_empty(&d->routing.queue) ? now : due;
+}
+
 /* Runs the timers and the node's outputs. Returns the next deadline. */
 static kith_us tick(struct kith_agent *a)
 {
@@ -234,6 +256,7 @@ static kith_us tick(struct kith_agent *a)
 		kith_agent_output(a, &out);
 	kith_agent_events_paths(&a->events, a->node);
 	kith_agent_events_picks(&a->events, kith_pick_cache_follow(a->picks, kith_clock_now()));
+	at = kith_us_min(at, test_ports(a, kith_clock_now()));
 	kith_agent_events_readiness(&a->events, a->runtime.unready);
 	at = kith_us_min(at, kith_us_min(kith_agent_transport_tick(a), a->follow.due));
 	kith_agent_events_messages(&a->events, a->node);

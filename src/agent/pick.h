@@ -11,6 +11,7 @@
 
 enum { KITH_PICK_CACHE_SERVICES = 256 };
 
+struct kith_directory;
 struct kith_pick_cache;
 
 /* Returns NULL without memory. */
@@ -19,8 +20,10 @@ void kith_pick_cache_free(struct kith_pick_cache **cache);
 /* Sets the node's probe period, which is otherwise a second. Call it before the first pick. */
 void kith_pick_cache_set_period(struct kith_pick_cache *cache, kith_us period_us);
 /* Follows the node from the first pick on, to see which members are lost together (directory/alone.h).
- * Returns the text of an event if picks have changed for that reason, or NULL. */
+ * Returns the text of an event if picks have changed for that reason or for a closed port, or NULL. */
 const char *kith_pick_cache_follow(struct kith_pick_cache *cache, kith_us now);
+/* Returns NULL before the first pick. */
+struct kith_directory *kith_pick_cache_directory(struct kith_pick_cache *cache);
 /* As kith_agent_pick(), with valid arguments. A cache serves one node. */
 [[nodiscard]] int kith_pick_cache_pick(struct kith_pick_cache *cache, const struct kith_node *node,
 				       const char *service, struct kith_bytes key,
