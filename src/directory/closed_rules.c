@@ -8,7 +8,6 @@ enum { FIRST_MISSES = 2, LATER_MISSES = 3 };
 enum { EXCUSES = KITH_PORT_AWAY | KITH_PORT_UNSEEN, OPEN_RESTS = 20, BACKOFF = 4 };
 
 #define REPEAT_US (3 * KITH_SECOND) /* the server may only be restarting */
-#define FAMILIES_FIRST_US (2 * KITH_SECOND)
 #define LAPSE_US (600 * KITH_SECOND)
 
 unsigned kith_port_misses(const struct kith_port_tests *t, unsigned facts)
@@ -66,8 +65,11 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 	const bool decides =
 		(facts & KITH_PORT_VACANT) != 0 || (t->misses > 0 && kith_port_is_backed(t, facts));
 
-	if (t->facts == 0)
-		return (facts & KITH_PORT_HAS_FAMILIES) != 0 ? FAMILIES_FIRST_US : 0;
+	if (t->facts == 0) /* a server without a socket may be starting */
+		return (facts & (KITH_PORT_HAS_FAMILIES | KITH_PORT_UNSEEN)) != 0 &&
+				       (facts & KITH_PORT_VACANT) == 0
+			       ? REPEAT_US
+			       : 0;
 	if (kith_port_is_settling(t, facts))
 		return REPEAT_US;
 	if (!decides || (facts & KITH_PORT_IS_GOSSIP) != 0)
