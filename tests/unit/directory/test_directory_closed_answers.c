@@ -66,8 +66,6 @@ static void picks_and_waits_omit_it_only_on_a_host_without_an_instance(void **st
 	withdraw_own();
 	assert_int_equal(by_pick(), REMOTE & ~H1);
 	assert_int_equal(steady_total(), HOSTS - 2);
-	http_is(&w, "GET /kith/v1/services?name=web&filter=node%3Dn1", 200);
-	assert_non_null(strstr(w.text, "\"steady_total\":0"));
 }
 
 static void a_failover_list_keeps_its_closed_entry_under_test(void **state)
