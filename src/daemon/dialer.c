@@ -105,7 +105,7 @@ kith_us kith_dialer_turn(struct kith_daemon *d)
 void kith_dialer_stop(struct kith_daemon *d)
 {
 	struct kith_dialer *p = &d->dialer;
-	const bool was_testing = p->tests.family_tests > 0;
+	const bool was_testing = p->tests.family_files > 0;
 
 	if (ev_is_active(&p->replies))
 		ev_io_stop(d->host.loop, &p->replies);

@@ -14,7 +14,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-enum { FILES_PER_PORT_TEST = 32 }; /* of the descriptor limit */
+enum { PORT_SHARE = 16 }; /* divides the descriptor limit */
 
 /* For families.h. The kernel repeats a SYN after 1 s and 3 s, or each second. */
 #define GOSSIP_TIMEOUT_US (3500 * KITH_MS)
@@ -53,7 +53,12 @@ bool kith_path_tests_open(struct kith_path_tests *all)
 
 static uint32_t *count_of(struct kith_path_tests *all, const struct kith_path_test *test)
 {
-	return test->timeout_us != 0 ? &all->port_tests : &all->family_tests;
+	return test->timeout_us != 0 ? &all->port_files : &all->family_files;
+}
+
+static uint32_t files_of(const struct kith_path_test *test)
+{
+	return test->to[0].family != 0 && test->to[1].family != 0 ? 2 : 1;
 }
 
 /* A forked child may hold a copy of the socket, which would keep it in the epoll set. */
@@ -71,7 +76,7 @@ static void release(struct kith_path_tests *all, struct running *r)
 	hang_up(all, &r->dials[0]);
 	hang_up(all, &r->dials[1]);
 	kith_list_remove(&r->link);
-	--*count_of(all, &r->test);
+	*count_of(all, &r->test) -= files_of(&r->test);
 	free(r);
 }
 
@@ -137,7 +142,7 @@ static void start(struct kith_path_tests *all, kith_us now, struct kith_path_tes
 	}
 	*r = (struct running){.test = *test, .dials = {{r, -1}, {r, -1}}, .grace_at = KITH_NEVER};
 	kith_list_append(&all->running, &r->link);
-	++*count_of(all, test);
+	*count_of(all, test) += files_of(test);
 	for (int i = 0; i < 2; i++)
 		errors[i] = dial(all, &r->dials[i], &test->to[i]);
 	r->test.has_no_route = errors[0] == ENETUNREACH && errors[1] == ENETUNREACH;
@@ -210,11 +215,12 @@ static void end_due(struct kith_path_tests *all, kith_us now)
 
 static bool has_room_for_port(const struct kith_path_tests *all)
 {
+	const uint32_t needed = all->port_files + 2;
 	struct rlimit files;
 
-	return all->port_tests < KITH_PORT_TESTS_MIN ||
-	       (all->port_tests < KITH_PORT_TESTS_MAX && getrlimit(RLIMIT_NOFILE, &files) == 0 &&
-		all->port_tests < files.rlim_cur / FILES_PER_PORT_TEST);
+	return needed <= KITH_PORT_FILES_MIN ||
+	       (needed <= KITH_PORT_FILES_MAX && getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+		needed <= files.rlim_cur / PORT_SHARE);
 }
 
 static bool is_under_test(const struct kith_path_tests *all, const struct kith_addr *to)
@@ -254,11 +260,11 @@ kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now)
 	}
 	if (d->closed.port_count > 0 && now >= all->look_at)
 		look_for_hangs(all, now);
-	while (all->family_tests < KITH_FAMILY_TESTS_MAX && kith_families_next(d, now, &test))
+	while (all->family_files < KITH_FAMILY_FILES && kith_families_next(d, now, &test))
 		start(all, now, &test);
 	if (has_room_for_port(all) && kith_closed_next(d, now, &test))
 		start(all, now, &test);
-	if (all->family_tests < KITH_FAMILY_TESTS_MAX)
+	if (all->family_files < KITH_FAMILY_FILES)
 		due = kith_us_min(due, kith_families_deadline(&d->families));
 	if (has_room_for_port(all))
 		due = kith_us_min(due, kith_closed_deadline(&d->closed));

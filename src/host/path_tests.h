@@ -14,9 +14,9 @@
 struct kith_directory;
 struct kith_path_test;
 
-/* At once; each holds up to two descriptors. The tests of families have their own number, so that no
- * waiting answer queues behind a silent port. */
-enum { KITH_FAMILY_TESTS_MAX = 16, KITH_PORT_TESTS_MIN = 32, KITH_PORT_TESTS_MAX = 256 };
+/* The descriptors that the running tests may hold. The tests of families have their own, so that no
+ * waiting answer queues behind a silent port. Those of ports get more if the process's limit is high. */
+enum { KITH_FAMILY_FILES = 32, KITH_PORT_FILES_MIN = 64, KITH_PORT_FILES_MAX = 512 };
 
 struct kith_path_tests {
 	/* The caller sets these. */
@@ -27,7 +27,7 @@ struct kith_path_tests {
 
 	int fd; /* when it is readable, call kith_path_tests_read() */
 	struct kith_link running;
-	uint32_t family_tests, port_tests;
+	uint32_t family_files, port_files;
 	kith_us ends_at; /* no running test needs attention earlier */
 	kith_us look_at; /* for connections that hang */
 	uint64_t repeated_syns;
