@@ -28,7 +28,18 @@ PINNED = parse(
     "clouds-ipv6 ipv4 register none",
     "tunnel wildcard register tunnel-comes-late",
     "hubs wildcard register public-address-changes",
+    "lan wildcard register kithd-is-denied",
+    "lan-reject wildcard check kithd-is-denied",
+    "lan udp-and-tcp register firewall-opens-only-udp",
+    "lan udp register firewall-opens-only-udp",
+    "lan metrics-only check none",
+    "lan metrics-only warning none",
+    "ipv6-between ipv4 check none",
+    "ipv6-between wildcard register none",
 )
+
+# These values occur only in PINNED, because a case for each of their pairs would cost more than it shows.
+UNPAIRED = {"ipv6-between", "udp-and-tcp", "kithd-is-denied", "firewall-opens-only-udp"}
 
 # The quick tests run these, which settle within seconds.
 SLICE = parse(
@@ -57,8 +68,9 @@ def pairs(case):
 
 
 def possible_cases():
-    return list(filter(is_possible, itertools.starmap(
-        Case, itertools.product(NETWORKS, SERVERS, REGISTRATIONS, EVENTS))))
+    axes = ([value for value in axis if value not in UNPAIRED]
+            for axis in (NETWORKS, SERVERS, REGISTRATIONS, EVENTS))
+    return list(filter(is_possible, itertools.starmap(Case, itertools.product(*axes))))
 
 
 def choose_cases():

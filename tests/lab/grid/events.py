@@ -5,9 +5,10 @@ An event is a generator that takes the owner and its instances. The code before 
 before any member starts. Each further yield gives a state to wait for.
 """
 
-from grid.judge import call
+from grid.judge import CALL_MARK, call
 from grid.machines import Machine, nft
 from grid.servers import STRANGER
+from lab import PORT
 
 EVENTS = {}
 
@@ -65,6 +66,24 @@ def firewall_opens(owner, _instances):
     owner.close_firewall()
     yield
     owner.open_firewall()
+
+
+@event
+def firewall_opens_only_udp(owner, instances):
+    owner.close_firewall(udp_ports=[instance.port for instance in instances])
+    yield
+
+
+@event
+def kithd_is_denied(owner, _instances):
+    """The owner's programs may connect to any port, and its kithd only to the gossip port.
+
+    A mark stands in for the programs' user, because a user namespace has only one."""
+    owner.open_firewall()
+    nft(owner.namespace, f"""table inet egress {{ chain c {{ type filter hook output priority 0
+        oif lo accept; meta mark {CALL_MARK} accept
+        ct state new tcp dport != {PORT} {owner.world.refusal}; }}; }}""")
+    yield
 
 
 @event

@@ -8,6 +8,7 @@ from networks.wiring import inside
 
 RIGHT, DEAD, STRANGER, OMITS = "right", "dead", "stranger", "omits"
 CALL_TIMEOUT_S = 3
+CALL_MARK = 1  # lets the caller's own firewall tell a call from a test of kithd
 
 
 def call(host, place, is_udp):
@@ -16,6 +17,7 @@ def call(host, place, is_udp):
     with inside(host.namespace):
         connection = socket.socket(family, socket.SOCK_DGRAM if is_udp else socket.SOCK_STREAM)
     with connection:
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_MARK, CALL_MARK)
         connection.settimeout(CALL_TIMEOUT_S)
         try:
             if is_udp:

@@ -102,12 +102,13 @@ class Machine(Computer):
         self.configure("[network]", "local = 172.17.0.0/16",
                        "[dns]", f"listen = 127.0.0.1:{DNS_PORT}", f"listen = {BRIDGE}:{DNS_PORT}")
 
-    def close_firewall(self, gossip="tcp, udp"):
-        """Sets the default rules of ufw, and opens only the gossip port, for these protocols."""
+    def close_firewall(self, gossip="tcp, udp", udp_ports=()):
+        """Sets the default rules of ufw, and opens the gossip port for these protocols."""
         nft(self.namespace, f"""table inet firewall {{ chain c {{ type filter hook input priority 0
             iif lo accept; ct state established,related accept; meta l4proto {{ icmp, ipv6-icmp }} accept
             iifname docker0 udp dport {DNS_PORT} accept
             meta l4proto {{ {gossip} }} th dport {PORT} accept
+            {"; ".join(f"udp dport {port} accept" for port in udp_ports)}
             {self.world.refusal}; }}; }}""")
 
     def open_firewall(self):

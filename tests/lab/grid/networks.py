@@ -66,6 +66,16 @@ def clouds_ipv6(world):
     clouds(world, has_ipv6=True)
 
 
+@network(remote=("site",))
+def ipv6_between(world):
+    """Two sites share only IPv6. Each has private IPv4 addresses, whose packets to the other get lost."""
+    east = world.net.routed("2001:db8:1::", "10.1.0.")
+    world.owners_site = world.net.routed("2001:db8:2::", "10.2.0.")
+    east.filter("meta nfproto ipv4 iifname wan drop", "meta nfproto ipv4 oifname wan drop")
+    world.seeds = [world.add("seed", east)]
+    world.remote["site"] = [east]
+
+
 @network(remote=("site",), has_tunnel=True, has_public_addresses=True)
 def tunnel(world):
     """The owners' public addresses admit only kith, so their services need the tunnel."""

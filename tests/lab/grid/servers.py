@@ -22,7 +22,8 @@ class Server:
     steps: str  # for server.c
     check: str = "{port}"  # the target of its TCP check; without one, a command checks its process
     rule: str = ""  # for the NAT of its host
-    is_udp: bool = False
+    is_udp: bool = False  # its clients call over UDP
+    companion: str = "tcp :: {port}"  # the steps of the service's other servers
     is_activated: bool = False
     is_external: bool = False  # such a server needs a check
 
@@ -37,7 +38,9 @@ SERVERS = {
     # As under Docker, a proxy on the host serves the calls that the rule misses.
     "published": Server("enter {container} tcp :: {inner} enter {host} tcp :: {port}",
                         rule=f"iifname != docker0 tcp dport {{port}} dnat ip to {CONTAINER}:{{inner}}"),
-    "udp": Server("udp :: {port}", check="", is_udp=True),
+    "udp": Server("udp :: {port}", check="", is_udp=True, companion="udp :: {port}"),
+    "udp-and-tcp": Server("udp :: {port} tcp :: {port}", is_udp=True,
+                          companion="udp :: {port} tcp :: {port}"),
     "activated": Server("inherit 3", is_activated=True),
     "metrics-first": Server("tcp :: {inner} pause 3 tcp :: {port}"),
     "metrics-only": Server("tcp :: {inner}"),

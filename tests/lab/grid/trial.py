@@ -44,8 +44,7 @@ class Trial(World):
 
     def serve(self, host, name, instances):
         """Starts one server on the ports of all these instances."""
-        steps = [word for each in instances
-                 for word in ("udp" if each.server.is_udp else "tcp", "::", str(each.port))]
+        steps = [word for each in instances for word in each.fill(each.server.companion).split()]
         return host.spawn(self.release.server, name, *steps, stdout=subprocess.DEVNULL)
 
     def owner_of(self, case):
