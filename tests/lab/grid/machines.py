@@ -124,15 +124,17 @@ class Machine(Computer):
     def succeeds(self, *words):
         return subprocess.run(self.command(*words), capture_output=True, timeout=BOUND_S).returncode == 0
 
+    def kithd_command(self):
+        return [*self.wrapper, self.world.release.kithd, "-c", self.conf, "--state", self.state,
+                "--socket", self.socket, "--log", "text"]
+
     def start(self):
-        release = self.world.release
         if self.is_embedded:
-            self.member = Program(self, release.member, self.state, *self.offers)
+            self.member = Program(self, self.world.release.member, self.state, *self.offers)
             self.process = self.member.process
             return
         with open(self.log, "ab") as log:
-            self.process = self.spawn(release.kithd, "-c", self.conf, "--state", self.state, "--socket",
-                                      self.socket, "--log", "text", stdout=log, stderr=log)
+            self.process = self.spawn(*self.kithd_command(), stdout=log, stderr=log)
 
     def restart(self):
         if self.is_embedded:
