@@ -9,7 +9,7 @@
 EXTRA_DIST += %D%/answers.py %D%/builds.py %D%/stalls.py %D%/stalls_cluster.py %D%/stalls_requests.py \
 	%D%/turn_meter.c
 EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/measure.py %D%/rates.py %D%/register.py \
-	%D%/followers.py %D%/sizing.py %D%/sockets.py %D%/watch.py
+	%D%/followers.py %D%/ports.py %D%/sizing.py %D%/sockets.py %D%/watch.py
 .PHONY: bench
 bench: all tests/support/crowd tests/bench/bench_echo
 	top_builddir='$(abs_top_builddir)' python3 -B '$(srcdir)'/%D%/join.py
