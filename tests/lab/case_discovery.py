@@ -189,8 +189,9 @@ def partition(lab):
     lab.net.split(few, many)
     answers(lab, few, "cut apart: the two name their own", at=few)
     answers(lab, many, "and the three theirs", at=many)
-    check("both sides say that they may be cut off",
-          all(http(h, "/kith/v1/status")["isolated"] for h in lab.hosts))
+    # Tests of the ports can narrow the answers before the members fail.
+    wait_for(lambda: all(http(h, "/kith/v1/status")["isolated"] for h in lab.hosts), 30,
+             "both sides say that they may be cut off")
     lab.net.heal()
     answers(lab, lab.hosts, "healed: all name all")
 
