@@ -65,16 +65,17 @@ static struct kith_listening_verdict judge(const struct kith_listening_history *
 		return v;
 	if (place == KITH_SOCKET_SILENT && f.has_command_warning)
 		return guess("its check warns, and its address does not reply", true);
-	if (place == KITH_SOCKET_LOOPBACK && !f.is_addr_written)
-		return (struct kith_listening_verdict){.is_critical = true, .note = loopback};
+	if (place == KITH_SOCKET_LOOPBACK)
+		return (struct kith_listening_verdict){.is_critical = true,
+						       .is_guess = f.is_addr_written,
+						       .is_local = f.is_addr_written,
+						       .note = loopback};
 	if (place == KITH_SOCKET_NOWHERE && f.has_command_warning)
 		return h->has_served
 			       ? (struct kith_listening_verdict){.is_critical = true, .note = dead}
 			       : guess(dead, false);
 	if (h->has_served && !f.is_checked)
 		return guess("nothing listens on its port any more", true);
-	if (place == KITH_SOCKET_LOOPBACK)
-		v.note = loopback;
 	if (place == KITH_SOCKET_ELSEWHERE)
 		v.note = "it listens only at addresses that its host does not advertise";
 	return v;

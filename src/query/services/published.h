@@ -26,6 +26,7 @@ struct kith_published {
 		def; /* borrows from this struct, from the definition and the offers */
 	enum kith_extent extent;
 	struct kith_verdict verdict;
+	bool is_local; /* it is critical only for that reason; see base/listening.h */
 	uint8_t tags[KITH_SERVICE_WORDS_MAX], meta[KITH_SERVICE_WORDS_MAX];
 	uint8_t marked_meta[KITH_SERVICE_WORDS_MAX];
 };

@@ -61,8 +61,9 @@ static void the_verdict(void **)
 		{"l", "", "tcp critical note"},
 		{"tl", "C", "tcp critical note"},
 		{"l", "F", "tcp critical note"},
-		{"l", "A", "tcp note"},
-		{"l", "CWA", "tcp note"},
+		{"l", "A", "none critical guess local note"},
+		{"l", "CWA", "none critical guess local note"},
+		{"l", "CAF", "tcp"},
 		{"l-", "", "tcp"},
 		/* another machine */
 		{"s", "CWA", "none critical guess open note"},
@@ -85,12 +86,26 @@ static void the_verdict(void **)
 									   strchr(f, 'W') != NULL,
 									   strchr(f, 'F') != NULL,
 									   strchr(f, 'A') != NULL});
-		(void)snprintf(got, sizeof(got), "%s%s%s%s%s", v.word != NULL ? v.word : "",
+		(void)snprintf(got, sizeof(got), "%s%s%s%s%s%s", v.word != NULL ? v.word : "",
 			       v.is_critical ? " critical" : "", v.is_guess ? " guess" : "",
-			       v.fails_open ? " open" : "", v.note != NULL ? " note" : "");
+			       v.fails_open ? " open" : "", v.is_local ? " local" : "",
+			       v.note != NULL ? " note" : "");
 		if (strcmp(got, rows[i].verdict) != 0)
 			fail_msg("\"%s\" with \"%s\" gives \"%s\"", rows[i].looks, f, got);
 	}
+}
+
+static void a_server_that_has_gone_is_looked_for_most_often(void **)
+{
+	struct kith_listening_history h = {};
+	const struct kith_listening_facts unchecked = {};
+
+	(void)kith_listening_follow(&h, look('t'), 0);
+	assert_int_equal(kith_listening_limit_us(&h, kith_listening_judge(&h, unchecked), false),
+			 30 * KITH_SECOND);
+	(void)kith_listening_follow(&h, look('-'), 0);
+	assert_int_equal(kith_listening_limit_us(&h, kith_listening_judge(&h, unchecked), false),
+			 2 * KITH_SECOND);
 }
 
 static void only_a_settled_look_spares_the_listing_of_udp(void **)
@@ -135,6 +150,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_verdict),
+		cmocka_unit_test(a_server_that_has_gone_is_looked_for_most_often),
 		cmocka_unit_test(only_a_settled_look_spares_the_listing_of_udp),
 		cmocka_unit_test(a_possible_client_counts_after_ten_seconds),
 		cmocka_unit_test(the_marks_follow_the_meta),
