@@ -10,6 +10,11 @@ enum { EXCUSES = KITH_PORT_AWAY | KITH_PORT_UNSEEN, OPEN_RESTS = 20, BACKOFF = 4
 #define REPEAT_US (3 * KITH_SECOND) /* the server may only be restarting */
 #define LAPSE_US (600 * KITH_SECOND)
 
+static bool has(unsigned facts, unsigned any_of)
+{
+	return (facts & any_of) != 0;
+}
+
 unsigned kith_port_misses(const struct kith_port_tests *t, unsigned facts)
 {
 	return (t->excuses & ~facts) != 0 ? 0 : t->misses;
@@ -26,12 +31,13 @@ unsigned kith_port_misses_left(const struct kith_port_tests *t, unsigned facts)
 /* A server on UDP refuses TCP and works, and a firewall may deny kithd what it allows the clients. */
 bool kith_port_is_backed(const struct kith_port_tests *t, unsigned facts)
 {
-	const bool has_no_gossip = (facts & KITH_PORT_NO_GOSSIP) != 0 &&
-				   (facts & (KITH_PORT_TCP | KITH_PORT_PROVEN)) != 0;
+	const bool is_tcp = has(facts, KITH_PORT_TCP), is_proven = has(facts, KITH_PORT_PROVEN);
+	const bool is_host_silent = has(facts, KITH_PORT_AWAY) ||
+				    (has(facts, KITH_PORT_NO_GOSSIP) && (is_tcp || is_proven));
 
-	return t->has_no_route || (facts & KITH_PORT_IS_GOSSIP) != 0 ||
-	       ((facts & KITH_PORT_TCP) != 0 && (facts & KITH_PORT_PROVEN) != 0) ||
-	       (t->result == KITH_DIAL_SILENT && (has_no_gossip || (facts & KITH_PORT_AWAY) != 0));
+	return t->has_no_route || has(facts, KITH_PORT_IS_GOSSIP) ||
+	       (is_tcp && (is_proven || t->was_open)) ||
+	       (t->result == KITH_DIAL_SILENT && is_host_silent);
 }
 
 bool kith_port_is_settling(const struct kith_port_tests *t, unsigned facts)
@@ -46,13 +52,13 @@ enum kith_port_verdict kith_port_verdict(const struct kith_port_tests *t, unsign
 {
 	const bool is_open = t->result == KITH_DIAL_ACCEPTED;
 	/* Tests of all the ports behind a wall would look like a scan. */
-	const bool is_presumed = (facts & KITH_PORT_WALLED) != 0 && !is_open;
+	const bool is_presumed = has(facts, KITH_PORT_WALLED) && (t->facts == 0 || t->misses > 0);
 
-	if ((facts & KITH_PORT_SERVING) == 0)
+	if (!has(facts, KITH_PORT_SERVING))
 		return KITH_PORT_UNDECIDED;
-	if ((facts & KITH_PORT_VACANT) != 0)
-		return is_open && (t->facts & KITH_PORT_UNSEEN) != 0 ? KITH_PORT_FORWARDED
-								     : KITH_PORT_UNDECIDED;
+	if (has(facts, KITH_PORT_VACANT))
+		return is_open && has(t->facts, KITH_PORT_UNSEEN) ? KITH_PORT_FORWARDED
+								  : KITH_PORT_UNDECIDED;
 	if ((kith_port_misses_left(t, facts) > 0 && !is_presumed) || !kith_port_is_backed(t, facts))
 		return KITH_PORT_UNDECIDED;
 	return t->was_open && t->tested_at - t->missed_at < LAPSE_US ? KITH_PORT_LAPSED
@@ -62,38 +68,42 @@ enum kith_port_verdict kith_port_verdict(const struct kith_port_tests *t, unsign
 static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)
 {
 	const kith_us missing_us = t->tested_at - t->missed_at;
-	const bool decides =
-		(facts & KITH_PORT_VACANT) != 0 || (t->misses > 0 && kith_port_is_backed(t, facts));
+	const bool matters = has(facts, KITH_PORT_VACANT) ||
+			     (t->misses > 0 &&
+			      (kith_port_is_backed(t, facts) || has(facts, KITH_PORT_NO_GOSSIP)));
+	/* A route may only be changing, and a server that has fallen silent may only be stalled. */
+	const bool may_be_brief = t->has_no_route || (t->was_open && t->result == KITH_DIAL_SILENT);
 
+	if (t->facts == 0 && has(facts, KITH_PORT_VACANT))
+		return 0;
 	if (t->facts == 0) /* a server without a socket may be starting */
-		return (facts & (KITH_PORT_HAS_FAMILIES | KITH_PORT_UNSEEN)) != 0 &&
-				       (facts & KITH_PORT_VACANT) == 0
-			       ? REPEAT_US
-			       : 0;
+		return has(facts, KITH_PORT_HAS_FAMILIES | KITH_PORT_UNSEEN) ? REPEAT_US : 0;
 	if (kith_port_is_settling(t, facts))
 		return REPEAT_US;
-	if (!decides || (facts & KITH_PORT_IS_GOSSIP) != 0)
+	if (!matters || has(facts, KITH_PORT_IS_GOSSIP))
 		rest_us *= OPEN_RESTS;
-	if (t->misses == 0 || (facts & KITH_PORT_IS_GOSSIP) != 0)
+	if (t->misses == 0 || has(facts, KITH_PORT_IS_GOSSIP))
 		return rest_us;
-	/* A test without a route sends nothing, and the route may only be changing. */
-	return kith_us_min(rest_us, kith_us_max(t->has_no_route ? REPEAT_US : KITH_PORT_REST_US,
-						decides ? missing_us : BACKOFF * missing_us));
+	return kith_us_min(rest_us, kith_us_max(may_be_brief ? REPEAT_US : KITH_PORT_REST_US,
+						matters ? missing_us : BACKOFF * missing_us));
 }
 
 kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)
 {
-	return (facts & KITH_PORT_SERVING) != 0 ? t->tested_at + gap_of(t, facts, rest_us)
-						: KITH_NEVER;
+	return has(facts, KITH_PORT_SERVING) ? t->tested_at + gap_of(t, facts, rest_us)
+					     : KITH_NEVER;
 }
 
-/* Of a gossip port only silence counts, because a kithd that restarts refuses connections. */
+/* Of a gossip port only silence counts, because a kithd that restarts refuses connections. Of an own
+ * port silence does not count, because many a NAT leads no host back to itself. */
 void kith_port_record(struct kith_port_tests *t, unsigned facts, const struct kith_path_test *test)
 {
 	const enum kith_dial_result result = kith_path_test_result(test);
 	const unsigned misses = kith_port_misses(t, facts);
-	const bool is_open = result >= ((facts & KITH_PORT_IS_GOSSIP) != 0 ? KITH_DIAL_REFUSED
-									   : KITH_DIAL_ACCEPTED);
+	const bool is_open =
+		result == KITH_DIAL_ACCEPTED ||
+		(result == KITH_DIAL_REFUSED ? has(facts, KITH_PORT_IS_GOSSIP)
+					     : has(facts, KITH_PORT_IS_OWN) && !test->has_no_route);
 
 	t->result = result;
 	t->has_no_route = test->has_no_route;

@@ -53,6 +53,13 @@ static void a_server_that_has_gone_keeps_its_name_but_ends_no_wait(void **state)
 	assert_int_equal(answer_after_s(10), H2);
 	assert_int_equal(by_pick(), H2);
 	assert_int_equal(steady_total(), 0);
+	kith_routing_set_classic(d, true);
+	settle();
+	assert_int_equal(answer(), H2);
+	kith_routing_set_classic(d, false);
+	results[2][SERVICE] = KITH_DIAL_ACCEPTED;
+	(void)answer_after_s(30);
+	assert_int_equal(by_consul("GET /v1/health/service/web?passing"), H2);
 }
 
 /* --- answers --- */
@@ -193,6 +200,27 @@ static void a_wall_is_found_without_a_scan(void **state)
 	assert_in_range(d->states[KITH_OFFER_DOUBTFUL], 1, 5);
 }
 
+/* The last host runs 20 other services, whose ports it drops. */
+static void the_latest_lookup_behind_a_wall_is_tested_first(void **state)
+{
+	struct kith_node *n = w.rpc.node;
+
+	(void)state;
+	add_ports(20);
+	for (uint32_t i = HOSTS; i < n->service_count; i++)
+		n->services[i].name = bytes("zzz");
+	fake_node_offer(n, member(2), "zzz", 1)->meta = web[2].meta;
+	open_port = web[HOSTS - 1].port = 9999;
+	results[HOSTS - 1][SERVICE] = KITH_DIAL_SILENT;
+	settle();
+	(void)kith_closed_look_up(d, bytes("zzz"), w.rpc.t.now);
+	run_s(15);
+	(void)answer_after_s(1);
+	assert_true(is_closed(HOSTS - 1));
+	(void)answer_after_s(30);
+	assert_false(is_closed(HOSTS - 1));
+}
+
 static void an_open_port_in_a_wall_stays(void **state)
 {
 	(void)state;
@@ -222,6 +250,7 @@ int main(void)
 		TEST(a_round_trip_of_2_s_closes_no_open_port),
 		TEST(loss_closes_no_open_port),
 		TEST(a_wall_is_found_without_a_scan),
+		TEST(the_latest_lookup_behind_a_wall_is_tested_first),
 		TEST(an_open_port_in_a_wall_stays),
 	};
 

@@ -22,7 +22,7 @@
 	X(UNREACHABLE, "unreachable", "this host has no direct path to its host")                  \
 	X(DRAINED, "drained", "it is in maintenance")                                              \
 	X(CRITICAL, "critical", "its checks fail")                                                 \
-	X(CLOSED, "closed", "its port does not reply to this host")                                \
+	X(CLOSED, "closed", "tests of its port, or of most ports of its host, fail")               \
 	X(SILENT, "silent", "its host did not answer this host's last probe")                      \
 	X(EJECTED, "ejected", "its circuit breaker is open")                                       \
 	X(WARNING, "warning", "its checks warn, and dns.only-passing is set")                      \
