@@ -84,8 +84,8 @@ def choose_cases():
 
 
 def interfaces_of(case, asker):
-    if (case.network, case.event, asker) == ("hubs", "public-address-changes", "site"):
-        return []  # a metered branch probes a random server once a minute, so chance would decide
+    if (case.network, case.event) == ("hubs", "public-address-changes"):
+        return []  # a server notices that change only by chance
     if asker not in ("host", "container"):
         return list(INTERFACES) if asker in ("neighbour", *NETWORKS[case.network].remote) else []
     if case.registration != "embedded":
