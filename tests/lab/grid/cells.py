@@ -27,7 +27,6 @@ PINNED = parse(
     "lan redirect warning none",
     "clouds-ipv6 ipv4 register none",
     "tunnel wildcard register tunnel-comes-late",
-    "hubs wildcard register public-address-changes",
     "lan wildcard register kithd-is-denied",
     "lan-reject wildcard check kithd-is-denied",
     "lan udp-and-tcp register firewall-opens-only-udp",
@@ -59,8 +58,8 @@ def is_possible(case):
     return not any((SERVERS[case.server].is_external and case.registration not in ("check", "warning"),
                     case.event == "tunnel-comes-late" and not network.has_tunnel,
                     case.event == "public-address-changes" and not network.has_public_addresses,
-                    # A host of a full mesh notices that only if a sync happens to choose a seed.
-                    case.event == "public-address-changes" and case.network == "clouds"))
+                    # A host notices that only if a sync happens to choose a seed.
+                    case.event == "public-address-changes" and case.network in ("clouds", "hubs")))
 
 
 def pairs(case):
@@ -84,8 +83,6 @@ def choose_cases():
 
 
 def interfaces_of(case, asker):
-    if (case.network, case.event) == ("hubs", "public-address-changes"):
-        return []  # a server notices that change only by chance
     if asker not in ("host", "container"):
         return list(INTERFACES) if asker in ("neighbour", *NETWORKS[case.network].remote) else []
     if case.registration != "embedded":
