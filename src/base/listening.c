@@ -91,6 +91,7 @@ struct kith_listening_verdict kith_listening_judge(const struct kith_listening_h
 	/* No asking host may overrule another fault. */
 	if (v.is_guess && facts.is_critical)
 		v = (struct kith_listening_verdict){};
+	v.is_awaited = !facts.is_checked && (h->last.place == KITH_SOCKET_NOWHERE || v.fails_open);
 	v.word = v.is_guess ? "none" : words[h->protocols];
 	return v;
 }

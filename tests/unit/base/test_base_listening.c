@@ -101,11 +101,23 @@ static void a_server_that_has_gone_is_looked_for_most_often(void **)
 	const struct kith_listening_facts unchecked = {};
 
 	(void)kith_listening_follow(&h, look('t'), 0);
-	assert_int_equal(kith_listening_limit_us(&h, kith_listening_judge(&h, unchecked), false),
+	assert_int_equal(kith_listening_limit_us(kith_listening_judge(&h, unchecked), false),
 			 30 * KITH_SECOND);
 	(void)kith_listening_follow(&h, look('-'), 0);
-	assert_int_equal(kith_listening_limit_us(&h, kith_listening_judge(&h, unchecked), false),
+	assert_int_equal(kith_listening_limit_us(kith_listening_judge(&h, unchecked), false),
 			 2 * KITH_SECOND);
+}
+
+static void so_is_a_standby_server_unless_a_check_watches_it(void **)
+{
+	struct kith_listening_history h = {};
+	const struct kith_listening_facts unchecked = {}, checked = {.is_checked = true};
+
+	(void)kith_listening_follow(&h, look('-'), 0);
+	assert_int_equal(kith_listening_limit_us(kith_listening_judge(&h, unchecked), false),
+			 2 * KITH_SECOND);
+	assert_int_equal(kith_listening_limit_us(kith_listening_judge(&h, checked), false),
+			 30 * KITH_SECOND);
 }
 
 static void only_a_settled_look_spares_the_listing_of_udp(void **)
@@ -151,6 +163,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_verdict),
 		cmocka_unit_test(a_server_that_has_gone_is_looked_for_most_often),
+		cmocka_unit_test(so_is_a_standby_server_unless_a_check_watches_it),
 		cmocka_unit_test(only_a_settled_look_spares_the_listing_of_udp),
 		cmocka_unit_test(a_possible_client_counts_after_ten_seconds),
 		cmocka_unit_test(the_marks_follow_the_meta),
