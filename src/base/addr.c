@@ -50,6 +50,11 @@ int kith_addr_cmp(const struct kith_addr *a, const struct kith_addr *b)
 	return (a->port > b->port) - (a->port < b->port);
 }
 
+int kith_addr_order(const void *a, const void *b)
+{
+	return kith_addr_cmp(a, b);
+}
+
 struct kith_addr kith_addr_make(uint8_t family, const uint8_t *ip, uint16_t port)
 {
 	struct kith_addr a = {.port = port, .family = family};

@@ -14,6 +14,7 @@ bool kith_addr_same_host(const struct kith_addr *a, const struct kith_addr *b); 
 bool kith_addrs_eq(const struct kith_addr *a, size_t a_count, const struct kith_addr *b, size_t b_count);
 bool kith_addr_is_among(const struct kith_addr *a, const struct kith_addr *list, size_t count);
 int kith_addr_cmp(const struct kith_addr *a, const struct kith_addr *b);
+int kith_addr_order(const void *a, const void *b); /* the same for qsort() and bsearch() */
 /* From network-order bytes; a v4-mapped IPv6 address becomes family 4. family is 4 or 6. */
 struct kith_addr kith_addr_make(uint8_t family, const uint8_t *ip, uint16_t port);
 /* Fit to be listed and dialled: family 4 or 6, a port, not unspecified, multicast, broadcast,

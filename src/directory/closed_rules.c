@@ -8,6 +8,7 @@ enum { FIRST_MISSES = 2, LATER_MISSES = 3 };
 enum { EXCUSES = KITH_PORT_AWAY | KITH_PORT_UNSEEN, OPEN_RESTS = 20, BACKOFF = 4 };
 
 #define REPEAT_US (3 * KITH_SECOND) /* the server may only be restarting */
+#define CLIENT_US (300 * KITH_MS)   /* the program that has looked the service up connects first */
 #define LAPSE_US (600 * KITH_SECOND)
 
 static bool has(unsigned facts, unsigned any_of)
@@ -48,11 +49,19 @@ bool kith_port_is_settling(const struct kith_port_tests *t, unsigned facts)
 	       (kith_port_misses_left(t, facts) > 0 && kith_port_is_backed(t, facts));
 }
 
+bool kith_port_is_routine(const struct kith_port_tests *t, unsigned facts)
+{
+	return t->misses == 0 && !kith_port_is_settling(t, facts) &&
+	       !has(facts,
+		    KITH_PORT_AWAY | KITH_PORT_VACANT | KITH_PORT_IS_GOSSIP | KITH_PORT_IS_WITNESS);
+}
+
 enum kith_port_verdict kith_port_verdict(const struct kith_port_tests *t, unsigned facts)
 {
 	const bool is_open = t->result == KITH_DIAL_ACCEPTED;
 	/* Tests of all the ports behind a wall would look like a scan. */
-	const bool is_presumed = has(facts, KITH_PORT_WALLED) && (t->facts == 0 || t->misses > 0);
+	const bool is_presumed = has(facts, KITH_PORT_WALLED) &&
+				 (t->misses > 0 || (t->facts == 0 && t->used_at == 0));
 
 	if (!has(facts, KITH_PORT_SERVING))
 		return KITH_PORT_UNDECIDED;
@@ -77,7 +86,9 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 	if (t->facts == 0 && has(facts, KITH_PORT_VACANT))
 		return 0;
 	if (t->facts == 0) /* a server without a socket may be starting */
-		return has(facts, KITH_PORT_HAS_FAMILIES | KITH_PORT_UNSEEN) ? REPEAT_US : 0;
+		return has(facts, KITH_PORT_HAS_FAMILIES | KITH_PORT_UNSEEN) ? REPEAT_US
+		       : kith_port_is_routine(t, facts)			     ? CLIENT_US
+									     : 0;
 	if (kith_port_is_settling(t, facts))
 		return REPEAT_US;
 	if (!matters || has(facts, KITH_PORT_IS_GOSSIP))
@@ -90,8 +101,12 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 
 kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)
 {
-	return has(facts, KITH_PORT_SERVING) ? t->tested_at + gap_of(t, facts, rest_us)
-					     : KITH_NEVER;
+	const bool is_spared = t->used_at != 0 && kith_port_is_routine(t, facts);
+
+	if (!has(facts, KITH_PORT_SERVING))
+		return KITH_NEVER;
+	return kith_us_max(t->tested_at + gap_of(t, facts, rest_us),
+			   is_spared ? t->used_at + OPEN_RESTS * rest_us : 0);
 }
 
 /* Of a gossip port only silence counts, because a kithd that restarts refuses connections. Of an own

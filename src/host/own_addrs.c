@@ -7,11 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int compare_addrs(const void *a, const void *b)
-{
-	return kith_addr_cmp(a, b);
-}
-
 static void list_addrs(struct kith_own_addrs *own)
 {
 	struct ifaddrs *all = NULL;
@@ -35,7 +30,7 @@ static void list_addrs(struct kith_own_addrs *own)
 	}
 	freeifaddrs(all);
 	if (own->all != NULL)
-		qsort(own->all, own->count, sizeof(*own->all), compare_addrs);
+		qsort(own->all, own->count, sizeof(*own->all), kith_addr_order);
 }
 
 void kith_own_addrs_clear(struct kith_own_addrs *own)
@@ -50,7 +45,7 @@ bool kith_own_addrs_has(struct kith_own_addrs *own, struct kith_addr addr)
 		list_addrs(own);
 	addr.port = 0;
 	return own->all != NULL &&
-	       bsearch(&addr, own->all, own->count, sizeof(addr), compare_addrs) != NULL;
+	       bsearch(&addr, own->all, own->count, sizeof(addr), kith_addr_order) != NULL;
 }
 
 bool kith_own_addrs_pick_ipv4(struct kith_own_addrs *own, struct kith_addr *addr)

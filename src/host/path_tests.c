@@ -3,7 +3,7 @@
 #include "base/addr.h"
 #include "base/time.h"
 #include "directory/directory.h"
-#include "host/hanging.h"
+#include "host/connections.h"
 #include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
@@ -23,6 +23,7 @@ enum { PORT_SHARE = 16 }; /* divides the descriptor limit */
 
 #define LOOK_GAP_US KITH_SECOND
 #define LIST_GAP_US (3 * KITH_SECOND)
+#define USES_GAP_US (200 * KITH_MS)
 
 struct running {
 	struct kith_link link;
@@ -234,17 +235,30 @@ static bool is_under_test(const struct kith_path_tests *all, const struct kith_a
 static void look_for_hangs(struct kith_path_tests *all, kith_us now)
 {
 	const uint64_t former = all->repeated_syns;
-	struct kith_hanging h;
+	struct kith_connections *c;
+	size_t count = 0;
 
-	all->repeated_syns = kith_hanging_count_repeats();
+	all->repeated_syns = kith_connections_count_repeats();
 	all->look_at = now + (all->repeated_syns != former ? LIST_GAP_US : LOOK_GAP_US);
-	if (all->repeated_syns == former)
+	if (all->repeated_syns == former ||
+	    (c = kith_connections_list(KITH_CONNECTIONS_HANGING)) == NULL)
 		return;
-	kith_hanging_list(&h);
-	for (size_t i = h.count; i-- > 0;)
-		if (is_under_test(all, &h.to[i]))
-			h.to[i] = h.to[--h.count];
-	kith_closed_doubt(all->directory, now, h.to, h.count);
+	for (size_t i = 0; i < c->count; i++)
+		if (!is_under_test(all, &c->to[i]))
+			c->to[count++] = c->to[i];
+	kith_closed_doubt(all->directory, now, c->to, count);
+	free(c);
+}
+
+/* A client may use all the connections that a server's rate limit allows this host. */
+static void look_for_uses(struct kith_path_tests *all, kith_us now)
+{
+	struct kith_connections *c = kith_connections_list(KITH_CONNECTIONS_ACCEPTED);
+
+	all->uses_until = now + USES_GAP_US;
+	if (c != NULL)
+		kith_closed_spare(all->directory, now, c->to, c->count);
+	free(c);
 }
 
 /* Without room for a further test, the end of a running one brings the next turn. */
@@ -262,6 +276,9 @@ kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now)
 		look_for_hangs(all, now);
 	while (all->family_files < KITH_FAMILY_FILES && kith_families_next(d, now, &test))
 		start(all, now, &test);
+	if (now >= all->uses_until && kith_closed_may_spare(&d->closed, now) &&
+	    has_room_for_port(all))
+		look_for_uses(all, now);
 	if (has_room_for_port(all) && kith_closed_next(d, now, &test))
 		start(all, now, &test);
 	if (all->family_files < KITH_FAMILY_FILES)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * host/path_tests.h: makes the connections of directory/families.h and directory/closed.h, and
- * reports the connections of other programs that hang.
+ * reports the connections of other programs.
  *
  * A connection is reset in place of the last packet of its handshake, so no server accepts it.
  */
@@ -28,8 +28,9 @@ struct kith_path_tests {
 	int fd; /* when it is readable, call kith_path_tests_read() */
 	struct kith_link running;
 	uint32_t family_files, port_files;
-	kith_us ends_at; /* no running test needs attention earlier */
-	kith_us look_at; /* for connections that hang */
+	kith_us ends_at;    /* no running test needs attention earlier */
+	kith_us look_at;    /* for connections that hang */
+	kith_us uses_until; /* the last listing of accepted connections holds until then */
 	uint64_t repeated_syns;
 };
 

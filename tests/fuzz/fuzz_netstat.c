@@ -3,7 +3,7 @@
 #include <config.h>
 
 #include "base/check.h"
-#include "host/hanging.h"
+#include "host/connections.h"
 
 #include <string.h>
 
@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 
 	KITH_ASSERT(file != NULL && (len == 0 || fwrite(buf, len, 1, file) == 1) &&
 		    fseek(file, 0, SEEK_SET) == 0);
-	KITH_ASSERT(kith_hanging_read_repeats(file) == 0 ||
+	KITH_ASSERT(kith_connections_read_repeats(file) == 0 ||
 		    memmem(buf, len, name, strlen(name)) != NULL);
 	(void)fclose(file);
 	return 0;

@@ -6,6 +6,7 @@ The grid cannot judge these. They need a sole instance or several closed ones, o
 what it cannot call itself. Each story has a lab and a process of its own, and all run at once.
 """
 
+import contextlib
 import multiprocessing
 import socket
 import subprocess
@@ -163,6 +164,19 @@ def lookups_of_closed_ports_trip_no_scan_guard(lab):
     assert call(client, (host.address(), WEB), False) is None, "the guard bans nobody"
 
 
+def a_client_at_a_rate_limit_is_not_refused(lab):
+    client, host = lab.seeds[0], lab.host("server")
+    deploy(lab, [host], WEB)
+    firewall(host, f"tcp dport {WEB} tcp flags == syn limit rate 1/hour burst 5 packets accept")
+    lab.boot()
+    with inside(client.namespace), contextlib.ExitStack() as sessions:
+        for _ in range(5):
+            (address,) = named(client, WEB)
+            sessions.enter_context(socket.create_connection((address, WEB), 2))
+            time.sleep(1)  # a test would be due meanwhile
+    assert call(client, (host.address(), WEB), False) is None, "the limit allows a sixth connection"
+
+
 def tell(release, story):
     """Returns its faults."""
     with PortLab(release) as lab:
@@ -178,7 +192,8 @@ stories = [story for story in (clients_keep_the_instances_that_their_dns_host_ma
                                servers_that_admit_only_their_balancer_find_each_other,
                                a_sole_server_keeps_its_name_through_restarts,
                                overloaded_servers_do_not_send_all_calls_to_the_last,
-                               lookups_of_closed_ports_trip_no_scan_guard)
+                               lookups_of_closed_ports_trip_no_scan_guard,
+                               a_client_at_a_rate_limit_is_not_refused)
            if story.__name__ in sys.argv[1:] or not sys.argv[1:]]
 with tempfile.TemporaryDirectory(prefix="kith-ports.") as scratch:
     built = Release(BUILD, scratch)

@@ -174,6 +174,15 @@ static inline void hang(int host)
 	kith_closed_doubt(d, w.rpc.t.now, &to, 1);
 }
 
+/* A program has a connection to this port of the host. */
+static inline void use(int host, uint16_t port)
+{
+	struct kith_addr to = member(host)->addrs[0];
+
+	to.port = port;
+	kith_closed_spare(d, w.rpc.t.now, &to, 1);
+}
+
 static inline bool status_has(const char *text)
 {
 	http_is(&w, "GET /kith/v1/status", 200);

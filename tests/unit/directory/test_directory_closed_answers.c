@@ -221,6 +221,16 @@ static void the_latest_lookup_behind_a_wall_is_tested_first(void **state)
 	assert_false(is_closed(HOSTS - 1));
 }
 
+static void a_port_in_use_is_not_presumed_closed(void **)
+{
+	add_ports(20);
+	results[HOSTS - 1][SERVICE] = KITH_DIAL_SILENT;
+	(void)answer();
+	use(HOSTS - 1, 9019);
+	(void)answer_after_s(15);
+	assert_int_equal(d->states[KITH_OFFER_DOUBTFUL], 1 + 20);
+}
+
 static void an_open_port_in_a_wall_stays(void **state)
 {
 	(void)state;
@@ -251,6 +261,7 @@ int main(void)
 		TEST(loss_closes_no_open_port),
 		TEST(a_wall_is_found_without_a_scan),
 		TEST(the_latest_lookup_behind_a_wall_is_tested_first),
+		TEST(a_port_in_use_is_not_presumed_closed),
 		TEST(an_open_port_in_a_wall_stays),
 	};
 
