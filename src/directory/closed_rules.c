@@ -16,6 +16,11 @@ static bool has(unsigned facts, unsigned any_of)
 	return (facts & any_of) != 0;
 }
 
+static bool has_worked(const struct kith_port_tests *t)
+{
+	return t->was_open || t->used_at != 0;
+}
+
 unsigned kith_port_misses(const struct kith_port_tests *t, unsigned facts)
 {
 	return (t->excuses & ~facts) != 0 ? 0 : t->misses;
@@ -23,7 +28,7 @@ unsigned kith_port_misses(const struct kith_port_tests *t, unsigned facts)
 
 unsigned kith_port_misses_left(const struct kith_port_tests *t, unsigned facts)
 {
-	const unsigned limit = t->was_open ? LATER_MISSES : t->has_no_route ? 1 : FIRST_MISSES;
+	const unsigned limit = has_worked(t) ? LATER_MISSES : t->has_no_route ? 1 : FIRST_MISSES;
 	const unsigned misses = kith_port_misses(t, facts);
 
 	return misses < limit ? limit - misses : 0;
@@ -70,8 +75,8 @@ enum kith_port_verdict kith_port_verdict(const struct kith_port_tests *t, unsign
 								  : KITH_PORT_UNDECIDED;
 	if ((kith_port_misses_left(t, facts) > 0 && !is_presumed) || !kith_port_is_backed(t, facts))
 		return KITH_PORT_UNDECIDED;
-	return t->was_open && t->tested_at - t->missed_at < LAPSE_US ? KITH_PORT_LAPSED
-								     : KITH_PORT_CLOSED;
+	return has_worked(t) && t->tested_at - t->missed_at < LAPSE_US ? KITH_PORT_LAPSED
+								       : KITH_PORT_CLOSED;
 }
 
 static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)
@@ -81,7 +86,8 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 			     (t->misses > 0 &&
 			      (kith_port_is_backed(t, facts) || has(facts, KITH_PORT_NO_GOSSIP)));
 	/* A route may only be changing, and a server that has fallen silent may only be stalled. */
-	const bool may_be_brief = t->has_no_route || (t->was_open && t->result == KITH_DIAL_SILENT);
+	const bool may_be_brief =
+		t->has_no_route || (has_worked(t) && t->result == KITH_DIAL_SILENT);
 
 	if (t->facts == 0 && has(facts, KITH_PORT_VACANT))
 		return 0;

@@ -106,6 +106,20 @@ static void ports_that_may_be_overloaded_stay_for_ten_minutes(void **state)
 	assert_int_equal(answer_after_s(50), ALL & ~0x1e);
 }
 
+static void so_do_ports_that_only_programs_have_used(void **)
+{
+	set_results(H1, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
+	(void)answer();
+	for (int i = 1; i < HOSTS; i++)
+		use(i, web[i].port);
+	run_s(10);
+	set_results(REMOTE & ~H1, KITH_DIAL_ACCEPTED, KITH_DIAL_SILENT);
+	for (int i = 2; i < HOSTS; i++)
+		hang(i);
+	assert_int_equal(answer_after_s(60), ALL);
+	assert_true(is_closed(2));
+}
+
 static void no_answer_becomes_empty(void **state)
 {
 	(void)state;
@@ -253,6 +267,7 @@ int main(void)
 		TEST(picks_and_waits_omit_it_only_on_a_host_without_an_instance),
 		TEST(a_failover_list_keeps_its_closed_entry_under_test),
 		TEST(ports_that_may_be_overloaded_stay_for_ten_minutes),
+		TEST(so_do_ports_that_only_programs_have_used),
 		TEST(no_answer_becomes_empty),
 		TEST(a_silent_instance_does_not_count_as_preferred),
 		TEST(an_omission_brings_no_silent_instance_back),
