@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* The hosts behind NAT in a full mesh. They are notes, because one stray container is no fault of the
- * cluster, and a new host's test of its address may still be under way. */
+/* The hosts behind NAT. They are notes, because one stray container is no fault of the cluster, and
+ * a new host's test of its address may still be under way. */
 #include "base/addr.h"
 #include "query/state/problems.h"
 #include "query/state/reach.h"
@@ -29,12 +29,36 @@ static void members_behind_nat(struct kith_condition *s)
 		     first.name, kith_addr_print(&first.addrs[0], addr, sizeof(addr)), rest);
 }
 
+/* In a partial mesh, NAT matters only to a host's services, and a laptop's are not meant for others. */
+static void closed_server(struct kith_condition *s)
+{
+	const struct kith_node *node = s->app->host.node;
+	struct kith_addr outer = s->feedback.seen_at;
+	char addr[KITH_ADDR_TEXT_MAX];
+
+	if (!kith_node_is_behind_nat(node, NULL) || outer.family == 0 ||
+	    s->self.absence_mode == KITH_ABSENCE_MODE_SLEEP ||
+	    kith_node_services_of(node, &s->self.mid, &(uint32_t){0}, &(struct kith_service){}) <=
+		    0)
+		return;
+	outer.port = s->self.addrs[0].port;
+	kith_problem(
+		s,
+		KITH_PROBLEM(BEHIND_NAT,
+			     .hint = "if other sites need its services, open or forward that port "
+				     "for TCP and UDP, and run kith reload"),
+		"this host is behind NAT, and no hub has reached it at %s",
+		kith_addr_print(&outer, addr, sizeof(addr)));
+}
+
 void kith_problems_of_nat(struct kith_condition *s)
 {
 	char addr[KITH_ADDR_TEXT_MAX];
 
-	if (kith_node_mesh(s->app->host.node) == KITH_MESH_PARTIAL)
+	if (kith_node_mesh(s->app->host.node) == KITH_MESH_PARTIAL) {
+		closed_server(s);
 		return;
+	}
 	if (kith_node_is_behind_nat(s->app->host.node, NULL))
 		kith_problem(s, KITH_PROBLEM(BEHIND_NAT, .hint = cure),
 			     "this host is behind NAT, and a seed has not reached it at %s",
