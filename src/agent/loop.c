@@ -239,6 +239,7 @@ static kith_us test_ports(struct kith_agent *a, kith_us now)
 	if (d == NULL)
 		return KITH_NEVER;
 	a->tests.directory = d;
+	a->tests.node = a->node;
 	due = kith_path_tests_turn(&a->tests, now);
 	return kith_review_is_due(d) && kith_list_is_empty(&d->routing.queue) ? now : due;
 }

@@ -72,8 +72,10 @@ bool kith_dialer_start(struct kith_daemon *d)
 {
 	struct kith_dialer *p = &d->dialer;
 
-	p->tests = (struct kith_path_tests){
-		.directory = &d->directory, .on_families = on_families, .ctx = d};
+	p->tests = (struct kith_path_tests){.directory = &d->directory,
+					    .node = d->host.node,
+					    .on_families = on_families,
+					    .ctx = d};
 	if (!kith_path_tests_open(&p->tests))
 		return false;
 	ev_io_init(&p->replies, on_replies, p->tests.fd, EV_READ);

@@ -7,6 +7,7 @@
 #include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
+#include <kith/mesh.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -24,6 +25,7 @@ enum { PORT_SHARE = 16 }; /* divides the descriptor limit */
 #define LOOK_GAP_US KITH_SECOND
 #define LIST_GAP_US (3 * KITH_SECOND)
 #define USES_GAP_US (200 * KITH_MS)
+#define BUSY_GAP_US (60 * KITH_SECOND) /* after a full listing, which takes 25 ms */
 
 struct running {
 	struct kith_link link;
@@ -89,7 +91,8 @@ static void conclude(struct kith_path_tests *all, kith_us now, const struct kith
 		if (all->on_families != NULL)
 			all->on_families(all->ctx, test, omitted);
 	}
-	kith_closed_conclude(all->directory, now, test);
+	if (kith_closed_conclude(all->directory, now, test))
+		kith_node_report_closed(all->node, &test->mid);
 }
 
 /* The kernel chooses the source, as it does for a client. Returns 0, or why nothing was sent; EMFILE
@@ -255,7 +258,8 @@ static void look_for_uses(struct kith_path_tests *all, kith_us now)
 {
 	struct kith_connections *c = kith_connections_list(KITH_CONNECTIONS_ACCEPTED);
 
-	all->uses_until = now + USES_GAP_US;
+	all->uses_until =
+		now + (c != NULL && c->count == KITH_CONNECTIONS_MAX ? BUSY_GAP_US : USES_GAP_US);
 	if (c != NULL)
 		kith_closed_spare(all->directory, now, c->to, c->count);
 	free(c);

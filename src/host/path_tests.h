@@ -12,6 +12,7 @@
 #include <kith/types.h>
 
 struct kith_directory;
+struct kith_node;
 struct kith_path_test;
 
 /* The descriptors that the running tests may hold. The tests of families have their own, so that no
@@ -21,6 +22,8 @@ enum { KITH_FAMILY_FILES = 32, KITH_PORT_FILES_MIN = 64, KITH_PORT_FILES_MAX = 5
 struct kith_path_tests {
 	/* The caller sets these. */
 	struct kith_directory *directory; /* borrowed; needed from the first turn on */
+	struct kith_node
+		*node; /* the directory's, likewise; it reports a failed port to its owner */
 	/* Optional. Gets each test of families, and the result of kith_families_conclude(). */
 	void (*on_families)(void *ctx, const struct kith_path_test *test, int omitted);
 	void *ctx;

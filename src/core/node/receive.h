@@ -23,6 +23,7 @@ struct kith_packets {
 	struct kith_bucket intros;		  /* all introductions */
 	struct kith_bucket sources[KITH_SOURCES]; /* per source address, shared on collision */
 	uint64_t source_key;
+	uint8_t family; /* of the present datagram */
 	bool has_receipt;
 	struct kith_receipt receipt;
 };

@@ -29,6 +29,8 @@ bool kith_feedback_seen(const struct kith_node *n, const struct kith_stream *s, 
 bool kith_feedback_on_seen(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m);
 /* Adds `quarantined` and `no_tcp` to a packet, if they apply to the receiver. */
 void kith_feedback_add_notices(const struct kith_node *n, struct kith_packet *pk);
+/* In a partial mesh, adds `seen` to an ack if the receiver's outer address may have changed. */
+void kith_feedback_add_source(const struct kith_node *n, struct kith_packet *pk);
 /* Records whether `by` quarantines the local node. */
 void kith_feedback_on_quarantine(struct kith_node *n, const struct kith_peer *by, bool is_on);
 /* Records a stream that ends: whether it was accepted, and whether the peer hung up at once. */
