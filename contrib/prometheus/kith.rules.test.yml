@@ -413,6 +413,19 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, code: certificate_expires}
             exp_annotations: {summary: "1 hosts of prod report certificate_expires: kith status --all names them"}
+  # Two hubs reach each other only through a laptop, so no member fails.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_node_info{instance="b",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_problems{instance="a",code="hub_cut_off",severity="fault"}', values: '1x60'}
+      - {series: 'kith_problems{instance="b",code="hub_cut_off",severity="fault"}', values: '1x60'}
+    alert_rule_test:
+      - alertname: KithProblem
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {cluster: prod, code: hub_cut_off}
+            exp_annotations: {summary: "2 hosts of prod report hub_cut_off: kith status --all names them"}
   # The last instance of web exits, db moves to another host, and a short job ends.
   - interval: 1m
     input_series:
