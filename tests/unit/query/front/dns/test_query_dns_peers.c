@@ -61,6 +61,59 @@ static void a_peer_stays_until_it_leaves_or_loses_its_name(void **state)
 	assert_addrs(WEB, "NOERROR aa: A 10.0.0.1");
 }
 
+/* This host is n1. It has never reached n3, which is behind NAT and has failed. */
+static void fail_behind_nat(void)
+{
+	w.node->behind_nat = 1 << 0 | 1 << 2;
+	w.node->relayed = 1 << 2;
+	w.n3->status = KITH_STATUS_FAILED;
+}
+
+/* The name of n3 and the additional records of the peers must agree. */
+static bool has_n3_an_address(void)
+{
+	const bool has_one =
+		strstr(dns_world_told(&w, "db.n3.node.consul", DNS_A), "A 10.0.0.3") != NULL;
+
+	assert_int_equal(strstr(dns_world_told(&w, WEB, DNS_SRV), "A 10.0.0.3") != NULL, has_one);
+	return has_one;
+}
+
+static void a_peer_that_is_down_in_this_lan_has_its_address(void **)
+{
+	fail_behind_nat();
+	assert_true(has_n3_an_address());
+	w.n3->status = KITH_STATUS_RESTARTING;
+	assert_true(has_n3_an_address());
+	w.n3->status = KITH_STATUS_ALIVE; /* it would answer if it were here */
+	assert_false(has_n3_an_address());
+	w.n3->status = KITH_STATUS_FAILED;
+	w.n3->absence_mode = KITH_ABSENCE_MODE_SLEEP;
+	assert_false(has_n3_an_address());
+}
+
+static void a_peer_that_may_be_down_in_another_lan_has_no_address(void **)
+{
+	struct kith_member *other = fake_node_add(w.node, "n4", KITH_STATUS_ALIVE, w.t.now);
+
+	fail_behind_nat();
+	w.node->behind_nat = 1 << 2; /* this host is a server */
+	assert_false(has_n3_an_address());
+	fail_behind_nat();
+	w.node->relayed |= 1 << 3; /* n4 shows a second site with this range */
+	assert_false(has_n3_an_address());
+	other->addrs[0].ip[2] = 1;
+	assert_true(has_n3_an_address());
+	w.n2->status = KITH_STATUS_FAILED; /* the only neighbour */
+	assert_false(has_n3_an_address());
+	w.n2->status = KITH_STATUS_ALIVE;
+	w.node->unanswered = 1; /* n2 answers only at a public address */
+	assert_false(has_n3_an_address());
+	w.node->unanswered = 0;
+	w.n2->addrs[0] = w.n3->addrs[0];
+	assert_false(has_n3_an_address());
+}
+
 static void the_target_is_the_member_if_it_has_the_address(void **state)
 {
 	(void)state;
@@ -150,6 +203,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(health_weights_and_settings_omit_no_peer),
 		TEST(a_peer_stays_until_it_leaves_or_loses_its_name),
+		TEST(a_peer_that_is_down_in_this_lan_has_its_address),
+		TEST(a_peer_that_may_be_down_in_another_lan_has_no_address),
 		TEST(the_target_is_the_member_if_it_has_the_address),
 		TEST(an_external_peer_counts_once_at_its_own_address),
 		TEST(the_label_is_written_like_a_zone),
