@@ -253,6 +253,7 @@ static kith_us tick(struct kith_agent *a)
 	kith_follow_tick(a, kith_clock_now());
 	at = kith_agent_services_tick(&a->services, a->node, kith_clock_now());
 	kith_runtime_tick(&a->runtime);
+	kith_pick_cache_set_move(a->picks, a->runtime.home.moved_at);
 	while (kith_node_next(a->node, &out))
 		kith_agent_output(a, &out);
 	kith_agent_events_paths(&a->events, a->node);

@@ -19,6 +19,8 @@ struct kith_pick_cache *kith_pick_cache_new(void);
 void kith_pick_cache_free(struct kith_pick_cache **cache);
 /* Sets the node's probe period, which is otherwise a second. Call it before the first pick. */
 void kith_pick_cache_set_period(struct kith_pick_cache *cache, kith_us period_us);
+/* See kith_alone_set_move(). */
+void kith_pick_cache_set_move(struct kith_pick_cache *cache, kith_us moved_at);
 /* Follows the node from the first pick on, to see which members are lost together (directory/alone.h).
  * Returns the text of an event if picks have changed for that reason or for a closed port, or NULL. */
 const char *kith_pick_cache_follow(struct kith_pick_cache *cache, kith_us now);

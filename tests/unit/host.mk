@@ -13,6 +13,11 @@ unit_tests += %D%/host/test_host_forget
 tests_unit_host_test_host_forget_LDADD = libkith_host.la $(query_ldadd)
 tests_unit_host_test_host_forget_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_user_event_next
 
+unit_tests += %D%/host/test_host_home
+tests_unit_host_test_host_home_LDADD = libkith_host.la libkith_files.la $(query_ldadd) $(host_ldadd)
+tests_unit_host_test_host_home_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_netwatch_ipv4 \
+	-Wl,--wrap=kith_netwatch_is_local,--wrap=kith_saver_run
+
 unit_tests += %D%/host/test_host_advertise
 tests_unit_host_test_host_advertise_LDADD = $(host_ldadd)
 tests_unit_host_test_host_advertise_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_seeds,--wrap=kith_node_members \

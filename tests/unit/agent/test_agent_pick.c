@@ -208,6 +208,9 @@ static void picks_outlast_a_cut_however_rare_they_are(void **state)
 		assert_null(kith_pick_cache_follow(agent.picks, w.t.now));
 		lose(2, w.t.now + 20 * KITH_SECOND);
 		lose(3, w.t.now + 20 * KITH_SECOND);
+		kith_pick_cache_set_move(agent.picks, w.t.now + 10 * KITH_SECOND);
+		assert_int_equal(count_picks(), 0);
+		kith_pick_cache_set_move(agent.picks, KITH_NEVER);
 		assert_int_equal(count_picks(), 2);
 		news = kith_pick_cache_follow(agent.picks, w.t.now);
 		assert_non_null(news);

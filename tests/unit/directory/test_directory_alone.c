@@ -324,6 +324,56 @@ static void the_second_loss_keeps_both_until_the_cut_ends(void **state)
 	expect(0, false);
 }
 
+static void move(kith_us at)
+{
+	kith_alone_set_move(&w.rpc.directory.alone, at);
+	http_run(&w, 10 * KITH_MS);
+}
+
+static void lose_all(void)
+{
+	lose_contact();
+	set_status(REMOTE, KITH_STATUS_FAILED);
+	expect(REMOTE, true);
+}
+
+static void a_move_ends_the_private_addresses_until_the_host_is_back(void **)
+{
+	lose_all();
+	move(w.rpc.t.now);
+	expect(0, false);
+	assert_false(is_reported());
+	kith_alone_configure(&w.rpc.directory.alone, KITH_ALONE_KEEP);
+	expect(REMOTE, true);
+	kith_alone_configure(&w.rpc.directory.alone, KITH_ALONE_AUTO);
+	have_contact(2); /* in the new network */
+	expect(0, false);
+	move(KITH_NEVER);
+	expect(REMOTE, true);
+}
+
+static void a_move_keeps_the_public_addresses(void **)
+{
+	struct kith_member *members = w.rpc.node->members;
+
+	members[1].addrs[0].ip[0] = members[2].addrs[0].ip[0] = 192;
+	web[2].addrs = bytes("\x91\xa8"
+			     "10.9.9.9");
+	members[3].addrs[members[3].addr_count++] = members[3].addrs[0];
+	members[3].addrs[0] = (struct kith_addr){.family = 6, .ip = {0xfd, [15] = 3}, .port = 5484};
+	lose_contact();
+	set_status(REMOTE, KITH_STATUS_FAILED);
+	move(w.rpc.t.now);
+	expect(1 << 1, true);
+}
+
+static void a_move_before_the_last_contact_ends_nothing(void **)
+{
+	move(w.rpc.t.now);
+	have_contact(1);
+	lose_all();
+}
+
 static void losses_in_turn_keep_nothing(void **state)
 {
 	(void)state;
@@ -427,6 +477,9 @@ int main(void)
 		TEST(the_last_vote_decides_about_an_external_service),
 		AUTO(a_working_entry_of_a_list_goes_first),
 		AUTO(the_second_loss_keeps_both_until_the_cut_ends),
+		AUTO(a_move_ends_the_private_addresses_until_the_host_is_back),
+		AUTO(a_move_keeps_the_public_addresses),
+		AUTO(a_move_before_the_last_contact_ends_nothing),
 		AUTO(losses_in_turn_keep_nothing),
 		AUTO(a_host_with_contact_keeps_nothing),
 		AUTO(an_announced_stop_is_no_loss),
