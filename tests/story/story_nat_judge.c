@@ -55,6 +55,8 @@ static const struct row {
 	 .seen = 9},
 	{"converted inside", PARTIAL, OUTSIDE | SETTLED, KITH_NAT_SETTLED, true, .seen = 99,
 	 .missed = 90},
+	{"converted outside, and denied", PARTIAL, ALONE | MARKED | LOST, .has_outer = true,
+	 .found = 9, .denied = 1, .seen = 99, .bypassed = 90},
 	{"converted outside", PARTIAL, OUTSIDE | ALONE, .has_outer = true, .seen = 9,
 	 .bypassed = 5},
 };

@@ -109,3 +109,8 @@ bool kith_nat_take_review(struct kith_node *n, struct kith_nat_doubt *d, kith_us
 	d->review_at = n->now + kith_timer_jittered(n, kith_us_min(gap_us, longest_gap_us));
 	return true;
 }
+
+bool kith_nat_take_new_review(struct kith_node *n, struct kith_nat_doubt *d, kith_us longest_gap_us)
+{
+	return d->at >= d->reviewed_at && kith_nat_take_review(n, d, longest_gap_us);
+}

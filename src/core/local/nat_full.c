@@ -34,6 +34,11 @@ static bool is_fresh(const struct kith_node *n)
 	return found_at != KITH_NEVER && n->now - found_at < FRESH_PERIODS * n->timing.period;
 }
 
+static bool is_finder(const struct kith_nat *t, const struct kith_mid *mid)
+{
+	return memcmp(&t->finder.mid, mid, sizeof(*mid)) == 0;
+}
+
 /* Contact in one family proves nothing about the other. Without a sign, NAT concerns IPv4. */
 static bool concerns(const struct kith_nat *t, uint8_t family)
 {
@@ -72,13 +77,16 @@ static void on_seen(struct kith_node *n, const struct kith_stream *s, const stru
 		add_witness(n, s, (struct kith_nat_witness){s->peer, s->addr, .outer = *seen});
 }
 
-/* A seed has seen no NAT, so the outer address may have gone with it. */
+/* A seed has seen no NAT, so the outer address may have gone with it. A seed in the node's own network
+ * never sees one, and would miss the outer address in any outage of the internet. */
 void kith_nat_full_on_plain(struct kith_node *n, const struct kith_stream *s)
 {
-	const struct kith_addr *outer = &n->nat->facts.outer;
+	const struct kith_nat *t = n->nat;
 
-	if (kith_nat_is_outside(n) && !is_fresh(n) && s->addr.family == outer->family)
-		add_witness(n, s, (struct kith_nat_witness){s->peer, s->addr, .outer = *outer});
+	if (kith_nat_is_outside(n) && !is_fresh(n) && s->addr.family == t->facts.outer.family &&
+	    (t->facts.found_at == KITH_NEVER || is_finder(t, &s->peer)))
+		add_witness(n, s,
+			    (struct kith_nat_witness){s->peer, s->addr, .outer = t->facts.outer});
 }
 
 static bool needs_address(const struct kith_node *n, const struct kith_stream *)
@@ -152,6 +160,8 @@ static void on_timer(struct kith_node *n)
 		ping_witnesses(n);
 		kith_nat_enter(n, KITH_NAT_PINGING, kith_nat_ping_gap_us(t));
 	} else if (t->state == KITH_NAT_PINGING || t->state == KITH_NAT_RESTING) {
+		if (t->facts.past == KITH_NAT_RETURNED && t->witnesses[0].seed.family == 0)
+			kith_nat_sync_with_seed(n); /* no tunnel may lead to that member either */
 		kith_nat_ask(n);
 	} else if (t->witnesses[0].has_acked) {
 		kith_nat_prove(n, t->witnesses);
@@ -222,7 +232,7 @@ static bool on_call_while_outside(struct kith_node *n, struct kith_peer *p)
 	struct kith_nat *t = n->nat;
 
 	if (n->now >= t->service_doubt.until) /* loss has delayed the finder's call-back */
-		return memcmp(&t->finder.mid, &p->record->mid, sizeof(t->finder.mid)) == 0;
+		return is_finder(t, &p->record->mid);
 	if (p->has_reached_inner)
 		return false;
 	p->has_reached_inner = true;
@@ -276,24 +286,37 @@ void kith_nat_on_miss(struct kith_node *n, const struct kith_peer *p)
 	t->gossip_doubt.member = p->record->mid;
 }
 
-/* The gap between reviews grows with the cluster, so that the load on the seeds does not. The only
- * seed has no other to ask, so the member that has missed a ping is a witness too. */
+/* The gap between reviews grows with the cluster, so that the load on the seeds does not. */
+static void review_outside(struct kith_node *n)
+{
+	struct kith_nat *t = n->nat;
+
+	if (!is_fresh(n) && kith_peers_up(n) > 1)
+		(void)kith_nat_doubt(n, &t->gossip_doubt, review_gap_us);
+	if (kith_nat_take_new_review(n, &t->gossip_doubt,
+				     kith_us_max(review_gap_us, n->peers->count * KITH_SECOND)))
+		kith_nat_sync_with_seed(n);
+	if (kith_nat_take_review(n, &t->service_doubt, survey_gap_us) && !survey(n)) {
+		/* The last outsider has left, and the calls of the others may be old. */
+		kith_nat_forget_callers(n);
+		(void)survey(n);
+	}
+}
+
+/* The member that has missed a ping is a witness, so that mere loss costs only another ping. */
 static void on_period(struct kith_node *n)
 {
 	struct kith_nat *t = n->nat;
-	const bool is_outside = kith_nat_is_outside(n);
 
-	if (is_outside && !is_fresh(n) && kith_peers_up(n) > 1)
-		(void)kith_nat_doubt(n, &t->gossip_doubt, review_gap_us);
 	if (t->state != KITH_NAT_IDLE)
 		return;
-	if (kith_nat_review(n, kith_us_max(review_gap_us, n->peers->count * KITH_SECOND)) &&
-	    !is_outside && t->facts.past == KITH_NAT_RETURNED && kith_addresses_have_facts(t))
+	if (kith_nat_is_outside(n))
+		review_outside(n);
+	else if (t->facts.past == KITH_NAT_RETURNED && kith_addresses_have_facts(t) &&
+		 kith_nat_take_new_review(n, &t->gossip_doubt, review_gap_us))
 		add_witness(
 			n, NULL,
 			(struct kith_nat_witness){t->gossip_doubt.member, .outer = t->facts.outer});
-	if (is_outside && kith_nat_take_review(n, &t->service_doubt, survey_gap_us))
-		(void)survey(n);
 }
 
 const struct kith_nat_path kith_nat_full = {on_seen,	needs_address, on_dialled,

@@ -23,6 +23,9 @@ void kith_nat_forget_callers(struct kith_node *n);
 bool kith_nat_doubt(const struct kith_node *n, struct kith_nat_doubt *d, kith_us life_us);
 /* Returns whether a review is due, and counts it. The gaps grow with the age of the doubt. */
 bool kith_nat_take_review(struct kith_node *n, struct kith_nat_doubt *d, kith_us longest_gap_us);
+/* The same if there was a sign since the last review. */
+bool kith_nat_take_new_review(struct kith_node *n, struct kith_nat_doubt *d,
+			      kith_us longest_gap_us);
 
 /* --- nat_test.c --- */
 
@@ -55,8 +58,6 @@ void kith_nat_fail(struct kith_node *n);
 void kith_nat_rest(struct kith_node *n);
 /* Its `seen` starts a test if that is news. */
 void kith_nat_sync_with_seed(struct kith_node *n);
-/* Does so if gossip_doubt has new signs, and its review is due. Returns whether it was. */
-bool kith_nat_review(struct kith_node *n, kith_us longest_gap_us);
 
 /* --- nat_full.c and nat_partial.c --- */
 

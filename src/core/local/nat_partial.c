@@ -81,10 +81,13 @@ void kith_nat_on_source(struct kith_node *n, struct kith_addr source)
 
 static void on_period(struct kith_node *n)
 {
+	const kith_us gap_us =
+		kith_mesh_is_metered(n, n->own->peer) ? metered_gap_us : review_gap_us;
+
 	kith_addresses_publish(n); /* the mesh may just have been full, or the address may expire */
-	if (n->nat->state == KITH_NAT_IDLE && kith_nat_is_outside(n))
-		(void)kith_nat_review(n, kith_mesh_is_metered(n, n->own->peer) ? metered_gap_us
-									       : review_gap_us);
+	if (n->nat->state == KITH_NAT_IDLE && kith_nat_is_outside(n) &&
+	    kith_nat_take_new_review(n, &n->nat->gossip_doubt, gap_us))
+		kith_nat_sync_with_seed(n);
 }
 
 const struct kith_nat_path kith_nat_partial = {on_seen,	   needs_address, on_dialled,

@@ -93,7 +93,8 @@ void kith_nat_dismiss(struct kith_node *n, struct kith_nat_witness *w)
 		*w = t->witnesses[--t->witness_count];
 	if (w == t->witnesses)
 		test_next(n);
-	if (t->witness_count == 0 && t->facts.proven_at != KITH_NEVER && !kith_nat_is_outside(n))
+	if (t->witness_count == 0 && t->facts.proven_at != KITH_NEVER &&
+	    kith_addresses_have_facts(t) && !kith_nat_is_outside(n))
 		kith_nat_end_case(&t->facts);
 	kith_addresses_publish(n);
 }
@@ -236,16 +237,17 @@ void kith_nat_check(struct kith_node *n, const struct kith_addr *candidate)
 }
 
 /* Without hairpin NAT the dial fails. The first hub then believes its caller about the address of one
- * of its seeds, and a node that has returned about its former address. */
+ * of its seeds, and so does a seed that has returned from that address. */
 bool kith_nat_end_check(struct kith_node *n, const struct kith_addr *at,
 			enum kith_seed_result result, bool *is_own)
 {
 	struct kith_nat *t = n->nat;
-	const bool is_credible =
-		!kith_addresses_is_taken(n, at) &&
-		((!t->has_met_seed && kith_join_is_seed_address(n, at) &&
-		  t->facts.reached_at == KITH_NEVER && !kith_addr_eq(at, &t->facts.outer)) ||
-		 (t->facts.past == KITH_NAT_RETURNED && kith_addr_eq(at, &t->facts.outer)));
+	const bool is_known = kith_addr_eq(at, &t->facts.outer);
+	const bool is_first_hub = !t->has_met_seed && t->facts.reached_at == KITH_NEVER;
+	const bool is_credible = kith_join_is_seed_address(n, at) &&
+				 !kith_addresses_is_taken(n, at) &&
+				 !(is_known && kith_nat_is_outside(n)) &&
+				 (is_first_hub || (is_known && t->facts.past == KITH_NAT_RETURNED));
 
 	if (result == KITH_SEED_TIMEOUT && !is_credible && ++t->checks < CHECKS) {
 		dial(n, KITH_NAT_CHECKING, at);
@@ -276,14 +278,4 @@ void kith_nat_sync_with_seed(struct kith_node *n)
 		to = &n->join->dials[(first + i) % count].seed.addr;
 	if (may_review_with(n, to))
 		n->nat->review_stream = kith_stream_dial(n, to, KITH_STREAM_FOR_NAT, NULL, 0);
-}
-
-bool kith_nat_review(struct kith_node *n, kith_us longest_gap_us)
-{
-	struct kith_nat_doubt *d = &n->nat->gossip_doubt;
-
-	if (d->at < d->reviewed_at || !kith_nat_take_review(n, d, longest_gap_us))
-		return false;
-	kith_nat_sync_with_seed(n);
-	return true;
 }
