@@ -5,6 +5,8 @@
 #include <kith/mesh.h>
 #include <string.h>
 
+#define CONFIRMED_US (60 * KITH_SECOND) /* a newcomer has confirmed a reported failure by then */
+
 /* Records carry no prefix length, so a LAN counts as a /24. */
 static bool share_lan(const struct kith_addr *a, const struct kith_addr *b)
 {
@@ -39,15 +41,19 @@ static bool is_in_own_lan(const struct kith_node *node, const struct kith_addr *
 	return has_neighbour;
 }
 
-/* A member that is down cannot show where it is, so its neighbours decide. A sleeper may have been
- * anywhere, and so may a member behind NAT for a host that is behind none. */
-static bool may_be_down_nearby(const struct kith_node *node, const struct kith_member *m)
+/* A member that is down cannot show where it is, so its neighbours decide, unless this host has
+ * pinged it in vain while it ran. A sleeper may have been anywhere, and so may a member behind NAT for a
+ * host that is behind none. */
+static bool may_be_down_nearby(const struct kith_directory *d, const struct kith_member *m)
 {
+	const struct kith_node *node = d->node;
+
 	return (m->status == KITH_STATUS_FAILED || m->status == KITH_STATUS_RESTARTING) &&
+	       (d->names.joined == KITH_NEVER || m->since - d->names.joined < CONFIRMED_US) &&
 	       m->absence_mode != KITH_ABSENCE_MODE_SLEEP && kith_node_is_behind_nat(node, NULL);
 }
 
-bool kith_dns_has_only_foreign_ipv4(const struct kith_node *node, const struct kith_member *m)
+bool kith_dns_has_only_foreign_ipv4(const struct kith_directory *d, const struct kith_member *m)
 {
 	const struct kith_addr *first = NULL;
 
@@ -58,6 +64,6 @@ bool kith_dns_has_only_foreign_ipv4(const struct kith_node *node, const struct k
 			return false;
 		first = first != NULL ? first : a;
 	}
-	return first != NULL && kith_node_is_behind_nat(node, &m->mid) &&
-	       !(may_be_down_nearby(node, m) && is_in_own_lan(node, first));
+	return first != NULL && kith_node_is_behind_nat(d->node, &m->mid) &&
+	       !(may_be_down_nearby(d, m) && is_in_own_lan(d->node, first));
 }

@@ -92,6 +92,15 @@ static void a_peer_that_is_down_in_this_lan_has_its_address(void **)
 	assert_false(has_n3_an_address());
 }
 
+/* Its whole site may have lost its line, so no running member shows that the range is used twice. */
+static void a_peer_that_ran_out_of_reach_gets_no_address_by_its_failure(void **)
+{
+	fail_behind_nat();
+	assert_true(has_n3_an_address());
+	w.n3->since = w.t.now + 60 * KITH_SECOND;
+	assert_false(has_n3_an_address());
+}
+
 static void a_peer_that_may_be_down_in_another_lan_has_no_address(void **)
 {
 	struct kith_member *other = fake_node_add(w.node, "n4", KITH_STATUS_ALIVE, w.t.now);
@@ -204,6 +213,7 @@ int main(void)
 		TEST(health_weights_and_settings_omit_no_peer),
 		TEST(a_peer_stays_until_it_leaves_or_loses_its_name),
 		TEST(a_peer_that_is_down_in_this_lan_has_its_address),
+		TEST(a_peer_that_ran_out_of_reach_gets_no_address_by_its_failure),
 		TEST(a_peer_that_may_be_down_in_another_lan_has_no_address),
 		TEST(the_target_is_the_member_if_it_has_the_address),
 		TEST(an_external_peer_counts_once_at_its_own_address),
