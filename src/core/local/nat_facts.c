@@ -83,8 +83,9 @@ void kith_nat_restore(struct kith_node *n, const struct kith_nat_result *r)
 	f->past = r->has_returned ? KITH_NAT_RETURNED
 		  : r->is_settled ? KITH_NAT_SETTLED
 				  : KITH_NAT_NEW;
-	f->seen_at = f->missed_at = r->is_marked || r->is_alone ? n->now : KITH_NEVER;
-	f->bypassed_at = r->is_alone ? n->now : KITH_NEVER;
+	f->bypassed_at = r->is_alone && !r->has_returned ? n->now : KITH_NEVER;
+	f->seen_at = f->missed_at = r->is_marked ? n->now : f->bypassed_at;
+	f->aside_at = r->has_other_family ? f->bypassed_at : KITH_NEVER;
 	kith_addresses_publish(n);
 }
 

@@ -226,7 +226,8 @@ static bool survey(struct kith_node *n)
 	return true;
 }
 
-/* Returns whether the node goes back to its inner address. */
+/* Returns whether the node goes back to its inner address. If the other family serves the distant
+ * members, one neighbour is reason enough, and the node stays there. */
 static bool on_call_while_outside(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_nat *t = n->nat;
@@ -236,9 +237,9 @@ static bool on_call_while_outside(struct kith_node *n, struct kith_peer *p)
 	if (p->has_reached_inner)
 		return false;
 	p->has_reached_inner = true;
-	if (survey(n))
+	if (t->facts.aside_at == KITH_NEVER && survey(n))
 		return false;
-	t->facts.past = KITH_NAT_RETURNED;
+	t->facts.past = t->facts.aside_at == KITH_NEVER ? KITH_NAT_RETURNED : KITH_NAT_SETTLED;
 	t->service_doubt.until = 0;
 	return true;
 }
@@ -268,11 +269,13 @@ void kith_nat_on_closed(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_nat *t = n->nat;
 
-	if (kith_mesh_is_partial(n) || !kith_nat_is_outside(n) ||
-	    !kith_nat_doubt(n, &t->service_doubt, service_doubt_us))
+	if (kith_mesh_is_partial(n) || !kith_nat_is_outside(n))
+		return;
+	if (kith_nat_doubt(n, &t->service_doubt, service_doubt_us))
+		kith_nat_forget_callers(n);
+	else if (t->facts.aside_at == KITH_NEVER)
 		return;
 	t->service_doubt.member = p->record->mid;
-	kith_nat_forget_callers(n);
 }
 
 /* The tunnel that has led the node back inside may have failed. */

@@ -159,6 +159,7 @@ static int mark_entry(struct kith_node *n, struct kith_bytes *entry)
 			  (uint8_t)(ROW_NAT | (nat.is_alone ? ROW_ALONE : 0) |
 				    (nat.is_marked ? ROW_MARKED : 0) |
 				    (nat.is_settled ? ROW_SETTLED : 0) |
+				    (nat.has_other_family ? ROW_OTHER_FAMILY : 0) |
 				    (nat.has_returned ? ROW_RETURNED : 0)),
 			  nat.inner_digest);
 	n->lost->is_changed = false;
