@@ -119,6 +119,15 @@ class Site:
         with inside(self.namespace):
             nft("filter", "forward", *rules)
 
+    def let_in(self, match):
+        """Exempts these packets from the filter of a home."""
+        self.run("nft", f"insert rule inet lab filter_forward {match} accept")
+
+    def forward_ports(self, address):
+        """Leads all IPv4 ports of a home's router to that address, but only for callers outside."""
+        self.translate("prerouting", f"iifname wan dnat to {address}")
+        self.let_in("ct status dnat")
+
 
 class Computer(Host):
     """A host that begins in no site."""

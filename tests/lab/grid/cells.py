@@ -35,10 +35,20 @@ PINNED = parse(
     "lan metrics-only warning none",
     "ipv6-between ipv4 check none",
     "ipv6-between wildcard register none",
+    "hubs wildcard register public-address-changes",
+    "hubs wildcard register nat-has-two-uplinks",
+    "hubs wildcard register nat-has-a-pool",
+    "shops wildcard register nat-forwards-ports",
+    "shops wildcard register none",
+    "office-ipv6 wildcard register none",
+    "office-ipv6 ipv4 register none",
+    "quiet-tunnel wildcard register tunnel-comes-late",
+    "quiet-tunnel udp embedded tunnel-comes-late",
 )
 
 # These values occur only in PINNED, because a case for each of their pairs would cost more than it shows.
-UNPAIRED = {"ipv6-between", "udp-and-tcp", "kithd-is-denied", "firewall-opens-only-udp"}
+UNPAIRED = {"ipv6-between", "office-ipv6", "quiet-tunnel", "shops", "udp-and-tcp", "kithd-is-denied",
+            "firewall-opens-only-udp", "nat-has-two-uplinks", "nat-has-a-pool", "nat-forwards-ports"}
 
 # The quick tests run these, which settle within seconds.
 SLICE = parse(
@@ -57,9 +67,7 @@ def is_possible(case):
     network = NETWORKS[case.network]
     return not any((SERVERS[case.server].is_external and case.registration not in ("check", "warning"),
                     case.event == "tunnel-comes-late" and not network.has_tunnel,
-                    case.event == "public-address-changes" and not network.has_public_addresses,
-                    # A host notices that only if a sync happens to choose a seed.
-                    case.event == "public-address-changes" and case.network in ("clouds", "hubs")))
+                    case.event == "public-address-changes" and not network.has_public_addresses))
 
 
 def pairs(case):

@@ -113,6 +113,40 @@ def public_address_changes(owner, _instances):
     owner.site.run("conntrack", "--flush")
 
 
+def add_public_addresses(owner, addresses, rule):
+    """The router forwards these addresses to the owner too. The rule chooses the source of its flows."""
+    nft(owner.site.namespace, f"""table ip several{owner.number} {{
+        chain inward {{ type nat hook prerouting priority -110
+            ip daddr {{ {", ".join(addresses)} }} dnat to {owner.address()}; }}
+        chain outward {{ type nat hook postrouting priority 90
+            ip saddr {owner.address()} oifname wan {rule}; }}; }}""")
+
+
+@event
+def nat_has_two_uplinks(owner, _instances):
+    """The second seed sees the owner at another address than all other hosts do."""
+    second = f"{owner.site.public}{owner.number + 100}"
+    add_public_addresses(owner, [second], f"ip daddr {owner.world.seeds[1].address()} snat to {second}")
+    yield
+
+
+@event
+def nat_has_a_pool(owner, _instances):
+    """The owner's flows take three addresses in turn."""
+    pool = [f"{owner.site.public}{owner.number + offset}" for offset in (0, 100, 200)]
+    turns = ", ".join(f"{turn} : {address}" for turn, address in enumerate(pool))
+    add_public_addresses(owner, pool, f"snat to numgen inc mod {len(pool)} map {{ {turns} }}")
+    yield
+
+
+@event
+def nat_forwards_ports(owner, _instances):
+    """The public address of the whole site leads to the owner, so a lab can have only one such owner."""
+    owner.public = owner.site.outer(owner.address())
+    owner.site.forward_ports(owner.address())
+    yield
+
+
 @event
 def tunnel_comes_late(owner, _instances):
     table = f"table ip late{owner.number}"

@@ -76,12 +76,29 @@ def ipv6_between(world):
     world.remote["site"] = [east]
 
 
+@network(remote=("site",))
+def office_ipv6(world):
+    """A full mesh whose owners have open IPv6, and IPv4 behind NAT. Each family has a seed."""
+    east = world.net.routed("2001:db8:1::", "192.0.2.")
+    west = world.net.routed("198.51.100.", "2001:db8:3::")
+    world.owners_site = world.net.home("192.168.1.", "2001:db8:2::")
+    world.owners_site.let_in("meta nfproto ipv6")
+    world.seeds = [world.add("seed", east), world.add("seed-2", west)]
+    world.remote["site"] = [east]
+
+
 @network(remote=("site",), has_tunnel=True, has_public_addresses=True)
 def tunnel(world):
     """The owners' public addresses admit only kith, so their services need the tunnel."""
     east, west = two_clouds(world)
     world.tunnel(east, west)
     west.filter("ct state new ct status dnat meta l4proto { tcp, udp } th dport != 5484 drop")
+
+
+@network(remote=("site",), has_tunnel=True, has_public_addresses=True)
+def quiet_tunnel(world):
+    """The same in a lab of its own, where no other event can keep a host from using the tunnel."""
+    tunnel(world)
 
 
 @network(remote=("site", "laptop"), has_public_addresses=True)
@@ -100,3 +117,14 @@ def hubs_office(world):
     """The same, but the owners are behind the NAT of an office, whose range the laptop's home uses too."""
     hubs(world)
     world.owners_site = world.net.home("192.168.1.")
+
+
+@network(remote=("site",))
+def shops(world):
+    """A partial mesh with two shops in one range. The other shop forwards its ports to its asker."""
+    world.init_options = ["--mesh", "partial"]
+    world.devices_site = world.net.routed("192.0.2.")
+    world.seeds = [world.add("hub", world.devices_site)]
+    world.owners_site, other = (world.net.home("192.168.1.", has_random_ports=True) for _ in range(2))
+    other.forward_ports("192.168.1.1")
+    world.remote["site"] = [other]
