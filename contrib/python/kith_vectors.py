@@ -369,7 +369,7 @@ MESSAGES = {
     32: "verdicts id", 33: "failed epoch record_seq blob", 34: "differ flags blob",
     35: "gone mid epoch record_seq clock flags", 38: "stalled mid epoch relays", 41: "sender blob",
     42: "no_tcp", 43: "keys blob item...", 44: "found seq blob flags", 45: "beat id",
-    46: "closed",
+    46: "closed", 47: "call_inside",
 }
 
 

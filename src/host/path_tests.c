@@ -83,16 +83,21 @@ static void release(struct kith_path_tests *all, struct running *r)
 	free(r);
 }
 
-static void conclude(struct kith_path_tests *all, kith_us now, const struct kith_path_test *test)
+/* Returns whether the port has failed. */
+static bool conclude(struct kith_path_tests *all, kith_us now, const struct kith_path_test *test)
 {
+	if (test->is_inner) {
+		if (kith_path_test_result(test) == KITH_DIAL_ACCEPTED)
+			kith_node_report_closed(all->node, &test->mid);
+		return false;
+	}
 	if (test->timeout_us == 0) {
 		const int omitted = kith_families_conclude(all->directory, now, test);
 
 		if (all->on_families != NULL)
 			all->on_families(all->ctx, test, omitted);
 	}
-	if (kith_closed_conclude(all->directory, now, test))
-		kith_node_report_closed(all->node, &test->mid);
+	return kith_closed_conclude(all->directory, now, test);
 }
 
 /* The kernel chooses the source, as it does for a client. Returns 0, or why nothing was sent; EMFILE
@@ -141,7 +146,7 @@ static void start(struct kith_path_tests *all, kith_us now, struct kith_path_tes
 
 	if (r == NULL) {
 		test->is_void = true;
-		conclude(all, now, test);
+		(void)conclude(all, now, test);
 		return;
 	}
 	*r = (struct running){.test = *test, .dials = {{r, -1}, {r, -1}}, .grace_at = KITH_NEVER};
@@ -162,6 +167,23 @@ static void start(struct kith_path_tests *all, kith_us now, struct kith_path_tes
 	attend(all, r);
 }
 
+/* A port that is closed at an outer address may be open at the address which that has replaced. */
+static void finish(struct kith_path_tests *all, kith_us now, struct running *r)
+{
+	struct kith_path_test inner = {.mid = r->test.mid,
+				       .port = r->test.port,
+				       .timeout_us = PORT_TIMEOUT_US,
+				       .is_inner = true};
+	const bool has_failed = conclude(all, now, &r->test);
+
+	release(all, r);
+	if (!has_failed || inner.port == 0 ||
+	    !kith_node_inner_address(all->node, &inner.mid, &inner.to[0]))
+		return;
+	inner.to[0].port = inner.port;
+	start(all, now, &inner);
+}
+
 /* Returns whether the test is over. One family that accepts is enough for closed.h. */
 static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
 {
@@ -176,7 +198,7 @@ static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
 		attend(all, r);
 	}
 	return (r->dials[0].fd < 0 && r->dials[1].fd < 0) ||
-	       (error == 0 && r->test.timeout_us != 0);
+	       (error == 0 && r->test.timeout_us != 0 && !r->test.needs_both);
 }
 
 /* --- all tests --- */
@@ -188,10 +210,8 @@ void kith_path_tests_read(struct kith_path_tests *all, kith_us now)
 	while (epoll_wait(all->fd, &event, 1, 0) == 1) {
 		struct dial *d = event.data.ptr;
 
-		if (take_reply(all, now, d)) {
-			conclude(all, now, &d->of->test);
-			release(all, d->of);
-		}
+		if (take_reply(all, now, d))
+			finish(all, now, d->of);
 	}
 }
 
@@ -205,8 +225,7 @@ static void end_due(struct kith_path_tests *all, kith_us now)
 
 		next = l->next;
 		if (now >= r->ends_at) {
-			conclude(all, now, &r->test);
-			release(all, r);
+			finish(all, now, r);
 			continue;
 		}
 		if (now >= r->grace_at) {

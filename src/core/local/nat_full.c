@@ -213,7 +213,7 @@ static bool is_outsider(const struct kith_node *n, const struct kith_peer *p)
 static bool survey(struct kith_node *n)
 {
 	struct kith_nat *t = n->nat;
-	const struct kith_peer *p = kith_peer_find(n, &t->service_doubt.member);
+	struct kith_peer *p = kith_peer_find(n, &t->service_doubt.member);
 
 	for (uint32_t i = 0; i < n->peers->count && !is_outsider(n, p); i++)
 		p = kith_ring_at(n, i);
@@ -221,8 +221,7 @@ static bool survey(struct kith_node *n)
 		return false;
 	t->service_doubt.member = p->record->mid;
 	if (kith_peer_is_up(p))
-		t->survey_stream = kith_stream_dial(n, &p->record->body.addrs[p->addr_index],
-						    KITH_STREAM_FOR_NAT, NULL, 0);
+		kith_packet_send_notice(n, p, KITH_MSG_CALL_INSIDE);
 	return true;
 }
 
@@ -237,6 +236,8 @@ static bool on_call_while_outside(struct kith_node *n, struct kith_peer *p)
 	if (p->has_reached_inner)
 		return false;
 	p->has_reached_inner = true;
+	t->service_doubt.since = n->now; /* so that a lost request delays the survey only briefly */
+	t->service_doubt.review_at = n->now + KITH_HANDSHAKE_TIME;
 	if (t->facts.aside_at == KITH_NEVER && survey(n))
 		return false;
 	t->facts.past = t->facts.aside_at == KITH_NEVER ? KITH_NAT_RETURNED : KITH_NAT_SETTLED;
@@ -271,6 +272,12 @@ void kith_nat_on_closed(struct kith_node *n, const struct kith_peer *p)
 
 	if (kith_mesh_is_partial(n) || !kith_nat_is_outside(n))
 		return;
+	if (p->is_self) { /* its own programs count like a neighbour, and prove nothing else */
+		if (t->facts.aside_at != KITH_NEVER)
+			t->facts.past = KITH_NAT_SETTLED;
+		kith_addresses_publish(n);
+		return;
+	}
 	if (kith_nat_doubt(n, &t->service_doubt, service_doubt_us))
 		kith_nat_forget_callers(n);
 	else if (t->facts.aside_at == KITH_NEVER)

@@ -14,6 +14,8 @@ struct kith_peer;
 
 /* p has completed the sync s. Dials p if its hello has asked for that. */
 void kith_call_back_on_sync(struct kith_node *n, const struct kith_stream *s, struct kith_peer *p);
+/* p has asked for a call at the inner address that its outer one replaces. */
+void kith_call_back_inside(struct kith_node *n, struct kith_peer *p);
 /* Fills in `found` for the responder of s; it borrows from s. Returns false if none is due. */
 bool kith_call_back_found(const struct kith_node *n, const struct kith_stream *s,
 			  struct kith_msg *m);
