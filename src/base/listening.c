@@ -32,14 +32,16 @@ bool kith_listening_follow(struct kith_listening_history *h, struct kith_listeni
 		h->changed_at = now;
 	if (found.protocols != 0)
 		h->protocols = found.protocols;
-	h->has_served |= found.place == KITH_SOCKET_HERE;
+	h->has_served |= found.place >= KITH_SOCKET_BEHIND;
+	h->was_here |= found.place == KITH_SOCKET_HERE;
 	return differs;
 }
 
 void kith_listening_forget(struct kith_listening_history *h)
 {
 	h->protocols = h->last.protocols;
-	h->has_served = h->last.place == KITH_SOCKET_HERE;
+	h->has_served = h->last.place >= KITH_SOCKET_BEHIND;
+	h->was_here = h->last.place == KITH_SOCKET_HERE;
 }
 
 /* --- the verdict --- */
@@ -61,7 +63,7 @@ static struct kith_listening_verdict judge(const struct kith_listening_history *
 	const enum kith_socket_place place = h->last.place;
 	struct kith_listening_verdict v = {};
 
-	if (place == KITH_SOCKET_UNKNOWN || place == KITH_SOCKET_HERE)
+	if (place == KITH_SOCKET_UNKNOWN || place >= KITH_SOCKET_BEHIND)
 		return v;
 	if (place == KITH_SOCKET_SILENT && f.has_command_warning)
 		return guess("its check warns, and its address does not reply", true);
@@ -74,7 +76,7 @@ static struct kith_listening_verdict judge(const struct kith_listening_history *
 		return h->has_served
 			       ? (struct kith_listening_verdict){.is_critical = true, .note = dead}
 			       : guess(dead, false);
-	if (h->has_served && !f.is_checked)
+	if ((place == KITH_SOCKET_ELSEWHERE ? h->was_here : h->has_served) && !f.is_checked)
 		return guess("nothing listens on its port any more", true);
 	if (place == KITH_SOCKET_ELSEWHERE)
 		v.note = "it listens only at addresses that its host does not advertise";

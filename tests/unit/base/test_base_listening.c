@@ -12,7 +12,7 @@
 /* A look is unknown, silent, nowhere, loopback, elsewhere, or here with TCP, UDP or both. */
 static struct kith_listening look(char letter)
 {
-	static const char letters[] = "?s-let";
+	static const char letters[] = "?s-left";
 
 	if (letter == 'u')
 		return (struct kith_listening){KITH_SOCKET_HERE, .protocols = KITH_ON_UDP};
@@ -21,7 +21,7 @@ static struct kith_listening look(char letter)
 					       .protocols = KITH_ON_TCP | KITH_ON_UDP};
 	return (struct kith_listening){(enum kith_socket_place)(strchr(letters, letter) - letters),
 				       .protocols =
-					       strchr("let", letter) != NULL ? KITH_ON_TCP : 0};
+					       strchr("left", letter) != NULL ? KITH_ON_TCP : 0};
 }
 
 static void the_verdict(void **)
@@ -49,6 +49,9 @@ static void the_verdict(void **)
 		/* it has gone */
 		{"t-", "", "none critical guess open note"},
 		{"te", "", "none critical guess open note"},
+		{"f-", "", "none critical guess open note"},
+		{"efe", "", "tcp note"}, /* the host has moved */
+		{"tfe", "", "none critical guess open note"},
 		{"t?-", "", "none critical guess open note"},
 		{"t-", "F", "tcp"},
 		{"u-", "C", "udp"},
