@@ -15,6 +15,7 @@
 #include "base/addr.h"
 #include "core/local/join.h"
 #include "core/local/nat_in.h"
+#include "core/local/partner.h"
 #include "core/members/ring.h"
 #include "core/mesh/mesh.h"
 #include "core/transport/packet.h"
@@ -160,7 +161,8 @@ static void on_timer(struct kith_node *n)
 		ping_witnesses(n);
 		kith_nat_enter(n, KITH_NAT_PINGING, kith_nat_ping_gap_us(t));
 	} else if (t->state == KITH_NAT_PINGING || t->state == KITH_NAT_RESTING) {
-		if (t->facts.past == KITH_NAT_RETURNED && t->witnesses[0].seed.family == 0)
+		if (t->facts.past == KITH_NAT_RETURNED && t->witnesses[0].seed.family == 0 &&
+		    n->partners->is_joined)
 			kith_nat_sync_with_seed(n); /* no tunnel may lead to that member either */
 		kith_nat_ask(n);
 	} else if (t->witnesses[0].has_acked) {
@@ -202,11 +204,29 @@ void kith_nat_on_ack(struct kith_node *n, const struct kith_peer *p, uint8_t fam
 
 /* --- the way back ---------------------------------------------------------------------------- */
 
-/* A failed member may only be cut off, and a seed that has left may get a successor. */
+static bool has_ipv6_way(const struct kith_nat *t)
+{
+	return t->facts.aside_at != KITH_NEVER && kith_addresses_first_inner(t, 6) != NULL;
+}
+
+static bool lists_ipv6(const struct kith_member_body *body)
+{
+	for (uint8_t i = 0; i < body->addr_count; i++)
+		if (body->addrs[i].family == 6)
+			return true;
+	return false;
+}
+
+/* Returns whether p may need the outer address. A failed member may only be cut off, and a seed that has
+ * left may get a successor. The member under way must answer even if it has IPv6. */
 static bool is_outsider(const struct kith_node *n, const struct kith_peer *p)
 {
+	const struct kith_mid *asked = &n->nat->service_doubt.member;
+
 	return p != NULL && !p->is_self && !p->has_reached_inner &&
-	       (p->status != KITH_STATUS_LEFT || kith_join_is_seed(n, p->record));
+	       (p->status != KITH_STATUS_LEFT || kith_join_is_seed(n, p->record)) &&
+	       (!has_ipv6_way(n->nat) || !lists_ipv6(&p->record->body) ||
+		memcmp(asked, &p->record->mid, sizeof(*asked)) == 0);
 }
 
 /* Asks one member to call the inner address, and the same one until it has. Returns false if all have. */
@@ -225,8 +245,14 @@ static bool survey(struct kith_node *n)
 	return true;
 }
 
-/* Returns whether the node goes back to its inner address. If the other family serves the distant
- * members, one neighbour is reason enough, and the node stays there. */
+/* With IPv6, distant members will miss the inner address again, and that must not move the node. */
+static void return_inside(struct kith_nat *t)
+{
+	t->facts.past = has_ipv6_way(t) ? KITH_NAT_SETTLED : KITH_NAT_RETURNED;
+	t->service_doubt.until = 0;
+}
+
+/* Returns whether the node goes back to its inner address. */
 static bool on_call_while_outside(struct kith_node *n, struct kith_peer *p)
 {
 	struct kith_nat *t = n->nat;
@@ -238,10 +264,9 @@ static bool on_call_while_outside(struct kith_node *n, struct kith_peer *p)
 	p->has_reached_inner = true;
 	t->service_doubt.since = n->now; /* so that a lost request delays the survey only briefly */
 	t->service_doubt.review_at = n->now + KITH_HANDSHAKE_TIME;
-	if (t->facts.aside_at == KITH_NEVER && survey(n))
+	if (survey(n))
 		return false;
-	t->facts.past = t->facts.aside_at == KITH_NEVER ? KITH_NAT_RETURNED : KITH_NAT_SETTLED;
-	t->service_doubt.until = 0;
+	return_inside(t);
 	return true;
 }
 
@@ -266,23 +291,21 @@ void kith_nat_full_on_inner_call(struct kith_node *n, const struct kith_mid *mid
 	kith_addresses_publish(n);
 }
 
+/* Without IPv6, the node's own calls are no reason to leave an address that works for the others. */
 void kith_nat_on_closed(struct kith_node *n, const struct kith_peer *p)
 {
 	struct kith_nat *t = n->nat;
 
-	if (kith_mesh_is_partial(n) || !kith_nat_is_outside(n))
-		return;
-	if (p->is_self) { /* its own programs count like a neighbour, and prove nothing else */
-		if (t->facts.aside_at != KITH_NEVER)
-			t->facts.past = KITH_NAT_SETTLED;
-		kith_addresses_publish(n);
-		return;
-	}
-	if (kith_nat_doubt(n, &t->service_doubt, service_doubt_us))
-		kith_nat_forget_callers(n);
-	else if (t->facts.aside_at == KITH_NEVER)
+	if (kith_mesh_is_partial(n) || !kith_nat_is_outside(n) ||
+	    (p->is_self && !has_ipv6_way(t)) ||
+	    !kith_nat_doubt(n, &t->service_doubt, service_doubt_us))
 		return;
 	t->service_doubt.member = p->record->mid;
+	kith_nat_forget_callers(n);
+	if (!p->is_self || survey(n))
+		return;
+	return_inside(t);
+	kith_addresses_publish(n);
 }
 
 /* The tunnel that has led the node back inside may have failed. */
