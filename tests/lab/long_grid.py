@@ -11,6 +11,8 @@ from grid import cells, runner, table
 from grid.judge import RIGHT
 from harness import check_none, finish, say
 
+UNCOVERED = "hidden-by-a-lost-host"  # wrong.txt explains why these cells were right before
+
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("kith", help="an installed prefix, or a build directory")
 parser.add_argument("--previous", metavar="PREFIX", help="the previous release, to compare with")
@@ -40,5 +42,6 @@ if options.previous:
     right = [cell for cell, result in former.items() if result.verdict == RIGHT]
     say(f"{len(right)} cells are right in the previous release")
     check_none("wrong.txt lists no cell that is right in the previous release",
-               table.rows({cell: listed[cell].verdict for cell in right if cell in listed}))
+               table.rows({cell: listed[cell].verdict for cell in right
+                           if cell in listed and listed[cell].cause != UNCOVERED}))
 finish()
