@@ -242,7 +242,7 @@ static void check_vector(const struct vector *v)
 static void golden_bytes_stay(void **state)
 {
 	(void)state;
-	assert_int_equal(vectors_each("messages.txt", check_vector), 50);
+	assert_int_equal(vectors_each("messages.txt", check_vector), 52);
 }
 
 static uint64_t kinds_seen;
