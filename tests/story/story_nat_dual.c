@@ -47,7 +47,10 @@ static void a_report_needs_the_member_at_the_inner_address(void)
 					      .purpose = KITH_STREAM_FOR_NAT,
 					      .peer = c->nodes[OWNER].mid,
 					      .addr = outer_of(OWNER)};
+	struct kith_addr inner;
 
+	assert_true(kith_node_inner_address(cluster_node(c, FAR), &c->nodes[OWNER].mid, &inner));
+	assert_true(kith_addr_eq(&inner, &c->net.hosts[OWNER].addrs[0]));
 	process_tick(&c->nodes[FAR]);
 	kith_nat_on_end(cluster_node(c, FAR), &elsewhere, KITH_SEED_JOINED);
 	report(c, FAR);

@@ -109,14 +109,17 @@ static void on_dialled(struct kith_node *n, const struct kith_stream *s, const s
 /* The witness has reached only the outer address. A caller is no seed, so its word is no fact. */
 static void on_bypassed(struct kith_node *n)
 {
+	const struct kith_nat_result r = kith_addresses_result(n);
+	const bool stays_inside = r.is_settled || n->nat->facts.past == KITH_NAT_ANSWERED;
 	struct kith_nat_witness *w = n->nat->witnesses;
 
 	w->bypasses += w->bypasses < BYPASSES;
 	if (w->seed.family != 0 && w->bypasses == BYPASSES)
 		kith_nat_note(n, &n->nat->facts.bypassed_at);
-	if (w->seed.family != 0 && kith_nat_note_outer(n, *w))
+	if (w->seed.family != 0 && (w->bypasses == BYPASSES || stays_inside || r.is_alone) &&
+	    kith_nat_note_outer(n, *w))
 		return;
-	if (kith_addresses_result(n).is_settled || n->nat->facts.past == KITH_NAT_ANSWERED)
+	if (stays_inside)
 		kith_nat_fail(n);
 	else if (w->bypasses < BYPASSES)
 		kith_nat_ask(n);
