@@ -28,9 +28,10 @@ class Member(nat.Member):
         return next((m for m in self.kith("members", "--all")["members"] if m["name"] == other.name), {})
 
     def problems(self):
-        """Returns its status lines as (code, member, is_note), but for a rotation's stray packets."""
+        """Returns its status lines as (code, member, is_note), but for a rotation's stray packets,
+        and for the note that each shop has about its NAT."""
         return {(p["code"], p.get("member"), p["note"]) for p in self.kith("status")["problems"]
-                if p["code"] != "unknown_key"}
+                if p["code"] not in ("unknown_key", "behind_nat")}
 
     def verdict(self, *words):
         return self.kith("status", *words)["state"]
