@@ -2,6 +2,7 @@
 /* Whether a service or the host is drained, and why. */
 #include "query/codec/calls.h"
 #include "query/services/offers_in.h"
+#include "query/services/overrides.h"
 
 const char *kith_offer_drain_reason(const struct kith_definition *offer)
 {
@@ -25,4 +26,14 @@ const char *kith_offers_drain_reason(const struct kith_offers *o)
 	if (o->is_shutting_down && o->reason[0] == '\0')
 		return KITH_DRAIN_SHUTTING_DOWN;
 	return kith_offers_is_drained(o) ? o->reason : NULL;
+}
+
+const char *kith_offers_any_drain_reason(const struct kith_offers *o,
+					 const struct kith_definition *offer)
+{
+	const char *reason = kith_offer_drain_reason(offer);
+
+	if (reason == NULL)
+		reason = kith_timed_drain_reason(o, offer->id);
+	return reason != NULL ? reason : kith_offers_drain_reason(o);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Which results of checks count, and for how long. */
 #include "offers_fixture.h"
+#include "query/services/timed_drain.h"
 
 static const char first_client, second_client;
 
@@ -167,6 +168,36 @@ static void a_registration_restarts_the_removal_timer(void **state)
 	assert_int_equal(kith_offers_edits(offers), edits);
 	kith_offers_tick(offers, now + 119 * KITH_SECOND);
 	assert_null(kith_offers_find(offers, "a"));
+}
+
+/* The drains are the service's own, the host's, and a timed one. */
+static void a_drain_stops_the_removal_timer(void **state)
+{
+	struct kith_definition a = checked("a", "x");
+	kith_us at = now;
+
+	(void)state;
+	a.deregister_after_ms = 60000;
+	for (int way = 0; way < 3; way++) {
+		const char *id = way == 1 ? NULL : "a";
+
+		put(at, &a, NULL);
+		kith_offers_tick(offers, at);
+		assert_int_equal(way < 2 ? kith_offers_drain(offers, at, id, true, "")
+					 : kith_timed_drain_start(offers, at, id, "", KITH_NEVER),
+				 0);
+		at += 600 * KITH_SECOND;
+		kith_offers_tick(offers, at);
+		assert_non_null(kith_offers_find(offers, "a"));
+		assert_int_equal(way < 2 ? kith_offers_drain(offers, at, id, false, "")
+					 : kith_timed_drain_cancel(offers, at, id),
+				 0);
+		kith_offers_tick(offers, at + 59 * KITH_SECOND);
+		assert_non_null(kith_offers_find(offers, "a"));
+		at += 60 * KITH_SECOND;
+		kith_offers_tick(offers, at);
+		assert_null(kith_offers_find(offers, "a"));
+	}
 }
 
 static void count_failure(void *ctx, const struct kith_definition *offer,
@@ -339,6 +370,7 @@ int main(void)
 		TEST(a_successor_is_never_published_on_an_old_result),
 		TEST(retries_back_off_and_end_with_a_pass),
 		TEST(a_registration_restarts_the_removal_timer),
+		TEST(a_drain_stops_the_removal_timer),
 		TEST(a_running_program_is_withheld_until_it_passes),
 		TEST(a_ttl_expires_on_time_and_keeps_its_output_private),
 		TEST(pauses_delay_an_expiry_but_do_not_prevent_it),
