@@ -25,6 +25,8 @@ static void read_word(const char *word, struct kith_fetch_request *r)
 		r->kind = KITH_FETCH_HANDSHAKE;
 	else if (strcmp(word, "no-redirects") == 0)
 		r->ignores_redirects = true;
+	else if (strcmp(word, "same-machine") == 0)
+		r->stays_on_machine = true;
 	else if (strncmp(word, name, sizeof name - 1) == 0)
 		r->tls_name = word + sizeof name - 1;
 }

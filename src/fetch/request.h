@@ -12,7 +12,7 @@ struct kith_fetch_request {
 	uint64_t token;
 	long timeout_ms;
 	enum kith_fetch_kind kind;
-	bool is_insecure, ignores_redirects;
+	bool is_insecure, ignores_redirects, stays_on_machine;
 	const char *method, *url, *tls_name, *body;
 	const char *headers; /* lines */
 };

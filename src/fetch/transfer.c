@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "fetch/transfer.h"
 #include "fetch/grpc.h"
+#include "fetch/machine.h"
 #include "fetch/tls.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -142,6 +143,8 @@ static bool conclude_failure(struct kith_transfer *t, CURLcode code, const char 
 
 	if (t->lacked_socket || (needed_file && kith_lacks_descriptors()))
 		return conclude(t, KITH_FETCH_SKIPPED, "kith-check cannot open a socket", "");
+	if (t->refused_machine && code == CURLE_COULDNT_CONNECT)
+		return conclude(t, 0, "redirected to another machine", "");
 	if (!is_refused && t->lost_ms > t->request.timeout_ms / 4)
 		return conclude(t, KITH_FETCH_SKIPPED, "kith-check fell behind", "");
 	return conclude(t, 0, t->error[0] != '\0' ? t->error : curl_easy_strerror(code), detail);
@@ -157,6 +160,13 @@ static curl_socket_t open_socket(void *ctx, curlsocktype, struct curl_sockaddr *
 	if (t->is_abandoned)
 		return CURL_SOCKET_BAD;
 	t->is_resolved = true;
+	if (t->redirects == 0)
+		memcpy(&t->first_peer, &to->addr, to->addrlen);
+	if (t->request.stays_on_machine && t->has_left_host &&
+	    !kith_is_same_machine((struct sockaddr *)&t->first_peer, &to->addr)) {
+		t->refused_machine = true;
+		return CURL_SOCKET_BAD;
+	}
 	fd = socket(to->family, to->socktype, to->protocol);
 	if (fd < 0 && kith_is_shortage(errno))
 		t->lacked_socket = true;
@@ -324,7 +334,7 @@ static void forget_request(struct kith_transfer *t)
 	t->headers = t->connect_to = NULL;
 	t->len = t->body_bytes = 0;
 	t->head_ms = 0;
-	t->is_full = t->is_resolved = false;
+	t->is_full = t->is_resolved = t->refused_machine = false;
 }
 
 static bool send_request(struct kith_transfer *t, CURLM *multi)

@@ -14,6 +14,7 @@
 #include "fetch/compat.h"
 #include "fetch/request.h"
 #include "fetch/words.h"
+#include <sys/socket.h>
 
 struct kith_transfer {
 	struct kith_transfer *next,
@@ -34,8 +35,10 @@ struct kith_transfer {
 	int64_t lost_ms; /* the part of the timeout that kith-check's own delays took */
 	size_t body_bytes;
 	unsigned redirects;
+	struct sockaddr_storage first_peer;  /* the address of the first request */
 	bool has_left_host, has_left_origin; /* the current URL, compared with the first */
 	bool is_full, is_resolved, lacked_socket;
+	bool refused_machine;	     /* a redirect led to another machine than request allows */
 	bool is_abandoned;	     /* the result is out, and only a lookup still runs */
 	long grpc_status;	     /* -1 until it arrives */
 	char error[CURL_ERROR_SIZE]; /* from libcurl, or gRPC's message */

@@ -16,6 +16,7 @@
  *	grpc           call gRPC's health check for the service BODY; STATUS is 200 for SERVING
  *	handshake      only connect with TLS; STATUS is 200 on success
  *	no-redirects   a redirect is the answer
+ *	same-machine   a redirect to another machine fails
  *	name=HOST      the server name that TLS sends and verifies
  *
  * TOKEN is kithd's, in decimal digits. When the socket closes, kith-check ends.

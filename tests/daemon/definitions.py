@@ -67,13 +67,13 @@ class World:
         stack.callback(self.kithd.end)
         self.kith = self.kithd.kith
 
-    def serve(self, tls):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    def serve(self, tls, address="127.0.0.1"):
+        server = http.server.ThreadingHTTPServer((address, 0), Handler)
         server.handle_error = lambda *args: None
         if tls:
             server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        return f"127.0.0.1:{server.server_port}"
+        return f"{address}:{server.server_port}"
 
     def serve_grpc(self):
         for python in sys.executable, "/usr/bin/python3":
@@ -173,6 +173,21 @@ def http_sends_a_body_and_follows_redirects(w):
              ({**secret, "HTTP": f"{url}/hops/1"}, "passing", '"Authorization": "key"'),
              ({**secret, "HTTP": f"{url}/302?to=http://localhost{w.plain[9:]}/"}, "passing",
               '"Authorization": ""'))
+
+
+def a_role_check_follows_redirects_only_on_its_machine(w):
+    if not os.path.exists(os.environ["KITH_CHECK"]):
+        raise Skip("by design: kith is built without libcurl")
+    targets = {"path": "/end", "name": f"http://localhost{w.plain[9:]}/",
+               "other": f"http://{w.serve(None, '127.0.0.2')}/"}
+    w.kith("register", "role", "--check-interval", "1h", *(
+        f"--check-tag={tag}=http://{w.plain}/307?to={url}" for tag, url in targets.items()))
+    until(lambda: all(check["output"] != "not checked yet" for check in w.checks("role")))
+    assert w.checks("role")[2]["output"] == "redirected to another machine"
+    until(lambda: json.loads(w.kith("--json", "services", "--all", "role"))["services"][0]["tags"]
+          == ["path", "name"])
+    w.expect(({"HTTP": f"http://{w.plain}/307?to={targets['other']}"}, "passing", "200"))
+    w.kith("deregister", "role")
 
 
 def targets_have_the_spellings_of_go(w):
@@ -476,7 +491,8 @@ def a_large_import_replays_as_done(w):
 
 
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
-         http_sends_a_body_and_follows_redirects, targets_have_the_spellings_of_go,
+         http_sends_a_body_and_follows_redirects, a_role_check_follows_redirects_only_on_its_machine,
+         targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
          a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported,
          files_are_registered_in_each_style, one_bad_file_changes_nothing,

@@ -69,6 +69,9 @@ static void write_request(struct kith_text *t, uint64_t token, const struct kith
 		kith_text_str(t, check->kind == KITH_CHECK_GRPC ? " grpc" : " handshake");
 	if (check->ignores_redirects)
 		kith_text_str(t, " no-redirects");
+	/* A standby may redirect to the primary, whose answer would then give it the role. */
+	if (kith_check_sets_tag(check))
+		kith_text_str(t, " same-machine");
 	if (check->tls_name[0] != '\0')
 		kith_text_str(t, " name=");
 	kith_text_str(t, check->tls_name);
