@@ -46,6 +46,7 @@ struct kith_consul_ask {
 	struct kith_consul_item *items; /* owned; until the answer */
 	uint32_t count, room;
 	bool has_memory;
+	bool has_idle; /* an item may have the weight 0 */
 };
 
 /* How an item is written, and what `filter` may ask of it. */

@@ -102,6 +102,40 @@ static void instances_are_found_by_what_is_said_of_them(void **state)
 	assert_string_equal(w.text, "[]");
 }
 
+static void an_idle_instance_is_omitted_beside_one_with_a_weight(void **state)
+{
+	static const struct {
+		const char *request;
+		int entries;
+	} rows[] = {
+		{"GET /v1/health/service/api", 3}, /* the one with a weight, a warning and a critical one */
+		{"GET /v1/health/service/api?passing", 1},
+		{"GET /v1/health/service/api?filter=Service.Port%3D%3D2", 1},
+		{"GET /v1/health/service/api?dc=b", 1},
+		{"GET /v1/health/service/db", 2}, /* the one with a weight is critical */
+	};
+	struct kith_service *s;
+
+	(void)state;
+	fake_node_offer(w.rpc.node, self, "api", 1)->weight = 1;
+	fake_node_offer(w.rpc.node, other, "api", 2)->weight = 0;
+	s = fake_node_offer(w.rpc.node, fake_node_add(w.rpc.node, "c", KITH_STATUS_ALIVE, 0), "api", 3);
+	s->weight = 0;
+	s->health = KITH_SERVICE_CRITICAL;
+	s = fake_node_offer(w.rpc.node, fake_node_add(w.rpc.node, "d", KITH_STATUS_ALIVE, 0), "api", 4);
+	s->weight = 0;
+	s->health = KITH_SERVICE_WARNING;
+	s->meta = bytes("\x81\xACkith-weights\xA3" "5,0");
+	fake_node_offer(w.rpc.node, self, "db", 5)->weight = 0;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		http_is(&w, rows[i].request, 200);
+		if (count(ENTRY) != rows[i].entries)
+			fail_msg("%s has not %d entries: %s", rows[i].request, rows[i].entries, w.text);
+	}
+	http_is(&w, "GET /v1/catalog/service/api", 200);
+	assert_int_equal(count("ServiceWeights"), 4);
+}
+
 /* As most clients write them; one that is refused stops all that Traefik tells. */
 static void a_name_has_its_slashes(void **state)
 {
@@ -391,6 +425,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		TEST(instances_are_found_by_what_is_said_of_them),
+		TEST(an_idle_instance_is_omitted_beside_one_with_a_weight),
 		TEST(a_name_has_its_slashes),
 		TEST(a_wrong_question_is_refused_in_consuls_words),
 		TEST(names_have_the_tags_of_all_their_instances),
