@@ -90,6 +90,31 @@ def bad_input_is_explained_and_changes_nothing(d):
     assert overrides(d) == [] and service(d, "web")["usable"]
 
 
+def a_copied_definition_leaves_the_override_out(d):
+    def register(fields):
+        d.ask("/v1/agent/service/register", method="PUT", body=json.dumps(fields).encode())
+
+    stated = {"Name": "db", "Tags": ["old", "sql"], "Meta": {"a": "1", "b": "2", "c": "3"},
+              "Weights": {"Passing": 10, "Warning": 5}}
+    for read in (lambda: d.json("/v1/agent/services")["db"], lambda: d.json("/v1/agent/service/db"),
+                 lambda: d.json("/v1/agent/health/service/id/db")["Service"]):
+        register(stated)
+        d.kith("override", "db", "--weight", "2", "--tag", "canary", "--untag", "old", "--unmeta", "b",
+               "--meta", "a=x", "--meta", "c=x", "--meta", "d=x")
+        copy = read()
+        assert copy["Tags"] == ["sql", "canary"] and copy["Weights"] == {"Passing": 2, "Warning": 2}
+        register({"Name": "db", "Tags": [*copy["Tags"], "primary"], "Meta": {**copy["Meta"], "c": "edited"},
+                  "Weights": copy["Weights"]})
+        d.kith("override", "db", "--reset")
+        assert [read()[key] for key in ("Tags", "Meta", "Weights")] == [
+            ["sql", "primary", "old"], {"a": "1", "b": "2", "c": "edited"}, stated["Weights"]]
+    d.kith("override", "db", "--weight", "2", "--tag", "stable")
+    register({"Name": "db", "Tags": ["stable"], "Weights": {"Passing": 2}})  # it is no copy
+    d.kith("override", "db", "--reset")
+    shows(d, "db", weight=2, tags=["stable"])
+    d.kith("deregister", "db")
+
+
 def a_timed_drain_outlasts_a_crash_until_an_undrain(d):
     d.register("job")
     d.kith("drain", "job", "--duration", "1h", "--reason", "disk")
@@ -126,6 +151,7 @@ def main():
         run_cases([an_override_outlasts_a_reload_and_a_crash,
                    the_history_has_the_change_without_the_values_of_the_meta,
                    an_override_waits_for_the_next_registration, bad_input_is_explained_and_changes_nothing,
+                   a_copied_definition_leaves_the_override_out,
                    a_timed_drain_outlasts_a_crash_until_an_undrain,
                    a_plain_drain_or_undrain_replaces_a_timed_one, the_history_shows_the_end_of_a_drain], d)
         d.end()

@@ -7,6 +7,7 @@
 #include "query/calls/native.h"
 #include "query/codec/json.h"
 #include "query/front/consul/consul_body_in.h"
+#include "query/services/override_copy.h"
 
 #include <string.h>
 
@@ -270,6 +271,9 @@ static bool read_with(write_fn write, struct kith_value body, const struct kith_
 		is_good = refuse(blame(&j.g, body, "TaggedAddresses"), STATUS_BAD, "Invalid service: ",
 				 "the meta and the tagged addresses are too large together; ",
 				 "shorten them");
+	if (is_good && !kith_override_take_out(offers, d))
+		is_good = refuse(blame(&j.g, body, "Meta"), STATUS_BAD, "Invalid service: ",
+				 "the tags and meta are too large without the override; ", "shorten them");
 	judged_fini(&j);
 	return is_good;
 }

@@ -42,7 +42,7 @@ static void write_catalog(struct kith_writer *w, const struct kith_consul_ask *a
 static void write_service(struct kith_writer *w, const struct kith_consul_ask *,
 			  const struct kith_consul_item *item)
 {
-	kith_consul_write_service(w, NULL, item->offer);
+	kith_consul_write_service(w, item->offer, NULL);
 }
 
 static void write_health(struct kith_writer *w, const struct kith_consul_ask *a,

@@ -59,11 +59,15 @@ void kith_consul_write_node(struct kith_writer *w, const char *datacenter, const
 			    uint64_t index);
 void kith_consul_write_member(struct kith_writer *w, const char *datacenter,
 			      const struct kith_member *m);
-/* datacenter NULL: a Service; else an AgentService, which names it. */
-void kith_consul_write_service(struct kith_writer *w, const char *datacenter, const struct kith_offer *o);
-/* An AgentService with the hash that a client waits with. */
-void kith_consul_write_hashed(struct kith_writer *w, const char *datacenter, const struct kith_offer *o,
-			      const char *hash);
+/* What an AgentService has beyond a Service. */
+struct kith_consul_local {
+	const char *datacenter;
+	const char *hash;  /* that a client waits with, or NULL */
+	bool has_override; /* see query/services/override_copy.h */
+};
+/* Writes an AgentService, or a Service if `local` is NULL. */
+void kith_consul_write_service(struct kith_writer *w, const struct kith_offer *o,
+			       const struct kith_consul_local *local);
 void kith_consul_write_catalog(struct kith_writer *w, const char *datacenter, const struct kith_offer *o);
 /* o NULL: a check of the member. */
 void kith_consul_write_check(struct kith_writer *w, const struct kith_member *m,

@@ -131,7 +131,7 @@ static void an_agents_service_names_the_datacenter(void **state)
 {
 	(void)state;
 	offer.service.ports = bytes("\x81\xA5" "admin\x09");
-	kith_consul_write_service(&w, "prod", &offer);
+	kith_consul_write_service(&w, &offer, &(struct kith_consul_local){.datacenter = "prod"});
 	rpc_holds(written(), "'TaggedAddresses':{'admin':{'Address':'10.0.0.1','Port':9}},");
 	rpc_holds((const char *)buf.p, "'Connect':{},'Datacenter':'prod'}");
 }
