@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
+#include "core/services/changes.h"
 #include "core/services/inventory.h"
 #include "core/services/parts.h"
 #include "core/trust/self.h"
@@ -81,71 +82,6 @@ bool kith_catalogue_is_news(const struct kith_node *n, const struct kith_peer *o
 	return memcmp(record.p, held->raw.p, record.len) > 0;
 }
 
-/* --- what is told ----------------------------------------------------------------------------- */
-
-static bool differs(const struct kith_service_body *a, const struct kith_service_body *b)
-{
-	const struct kith_bytes of_a[] = {a->name, a->id, a->note, a->addrs, a->ports, a->tags, a->meta};
-	const struct kith_bytes of_b[] = {b->name, b->id, b->note, b->addrs, b->ports, b->tags, b->meta};
-	size_t i;
-
-	if (a->flags != b->flags || a->health != b->health || a->port != b->port || a->weight != b->weight)
-		return true;
-	for (i = 0; i < sizeof(of_a) / sizeof(of_a[0]); i++)
-		if (of_a[i].len != of_b[i].len ||
-		    (of_a[i].len > 0 && memcmp(of_a[i].p, of_b[i].p, of_a[i].len) != 0))
-			return true;
-	return false;
-}
-
-static void copy_text(char *to, struct kith_bytes text)
-{
-	memcpy(to, text.p, text.len); /* within its bound */
-	to[text.len] = '\0';
-}
-
-/* Its owner's absence has been told already; and what was kept over our restart is no news. */
-static void tell(struct kith_node *n, const struct kith_peer *owner, const struct kith_service_record *s,
-		 enum kith_service_change change)
-{
-	const struct kith_service_body body = kith_service_body_of(s);
-	struct kith_event e = {.kind = KITH_EVENT_SERVICE, .mid = s->mid, .from = owner->status,
-			       .to = owner->status, .change = change, .health = body.health,
-			       .maintenance = (s->flags & KITH_SERVICE_MAINTENANCE) != 0};
-
-	n->catalogue->changes++;
-	if (owner->status == KITH_STATUS_FAILED || owner->status == KITH_STATUS_LEFT ||
-	    kith_flap_is_quarantined(owner) || !kith_own_is_started(n))
-		return;
-	copy_text(e.service, body.name);
-	copy_text(e.service_id, body.id);
-	kith_out_event(n, &e);
-}
-
-static void tell_update(struct kith_node *n, const struct kith_peer *owner,
-			const struct kith_service_record *was, const struct kith_service_record *is)
-{
-	const struct kith_service_body old = kith_service_body_of(was), now = kith_service_body_of(is);
-
-	if (differs(&old, &now))
-		tell(n, owner, is, KITH_SERVICE_CHANGED);
-	else if (old.since != now.since)
-		n->catalogue->changes++; /* no event, but cached views show it */
-}
-
-/* What was listed of a key (NULL: nothing was), and what is now. */
-static void tell_change(struct kith_node *n, const struct kith_peer *owner,
-			const struct kith_service_record *was, const struct kith_service_record *is)
-{
-	n->catalogue->listed += (is != NULL ? 1 : 0) - (was != NULL ? 1 : 0);
-	if (is != NULL && was == NULL)
-		tell(n, owner, is, KITH_SERVICE_ADDED);
-	else if (is == NULL && was != NULL)
-		tell(n, owner, was, KITH_SERVICE_REMOVED);
-	else if (is != NULL)
-		tell_update(n, owner, was, is);
-}
-
 /* --- entering --------------------------------------------------------------------------------- */
 
 void kith_catalogue_wake_at(struct kith_node *n, const struct kith_peer *owner, kith_us at)
@@ -193,7 +129,7 @@ static void take_out(struct kith_node *n, struct kith_service_entries *os, struc
 static void expire(struct kith_node *n, const struct kith_peer *owner, struct kith_service_entries *os,
 		   struct kith_service_entry *o)
 {
-	tell_change(n, owner, kith_offer_listed(o), NULL);
+	kith_catalogue_report(n, owner, o, kith_offer_listed(o), NULL);
 	take_out(n, os, o);
 }
 
@@ -290,7 +226,9 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_servic
 		count(n, os, &old, (uint32_t)-1);
 	}
 	kith_fact_ref(&record->fact);
-	*o = (struct kith_service_entry){.record = record, .changed = n->now};
+	*o = (struct kith_service_entry){.record = record, .changed = n->now,
+					 .awaits_event = old.awaits_event,
+					 .awaits_added = old.awaits_added};
 	o->is_former = record->epoch != owner->record->epoch;
 	if (is_cut(record)) {
 		o->whole = join(n, owner, os, record);
@@ -301,7 +239,7 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_servic
 	}
 	o->is_allowed = is_all_allowed(owner, o);
 	count(n, os, o, 1);
-	tell_change(n, owner, was, kith_offer_listed(o));
+	kith_catalogue_report(n, owner, o, was, kith_offer_listed(o));
 	kith_fact_unref(n, old.record != NULL ? &old.record->fact : NULL);
 	unref_whole(n, old.whole);
 	if (kith_offer_is_deleted(o))
@@ -333,7 +271,7 @@ static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_s
 		return;
 	o->is_allowed = is_all_allowed(owner, o);
 	o->changed = n->now;
-	tell_change(n, owner, was, kith_offer_listed(o));
+	kith_catalogue_report(n, owner, o, was, kith_offer_listed(o));
 	unref_whole(n, before);
 }
 
@@ -468,14 +406,6 @@ static void become_former(struct kith_node *n, const struct kith_peer *owner,
 	kith_catalogue_wake_at(n, owner, kith_us_add(o->changed, kith_former_life_us(owner->record)));
 }
 
-/* Nobody is told of what was in no answer. */
-static void vanish(struct kith_node *n, struct kith_service_entries *os, struct kith_service_entry *o)
-{
-	n->catalogue->listed -= kith_offer_listed(o) != NULL ? 1 : 0;
-	n->catalogue->changes++;
-	take_out(n, os, o);
-}
-
 void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool was_up)
 {
 	const bool has_left = owner->record->body.state == KITH_MEMBER_LEFT;
@@ -490,7 +420,7 @@ void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool wa
 		if (!has_left && o->record->epoch == owner->record->epoch)
 			continue;
 		if (has_left || !(was_up || n->retains_failed) || kith_offer_is_deleted(o))
-			vanish(n, os, o);
+			expire(n, owner, os, o);
 		else
 			become_former(n, owner, os, o);
 	}
@@ -508,7 +438,7 @@ void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner)
 		struct kith_service_record *was = kith_offer_listed(o);
 
 		o->is_allowed = is_all_allowed(owner, o);
-		tell_change(n, owner, was, kith_offer_listed(o));
+		kith_catalogue_report(n, owner, o, was, kith_offer_listed(o));
 		if (was != kith_offer_listed(o))
 			add_delta(n, o);
 	}
@@ -520,8 +450,11 @@ void kith_catalogue_forget(struct kith_node *n, struct kith_peer *owner)
 
 	if (os == NULL)
 		return;
-	while (os->count > 0)
-		vanish(n, os, &os->table[os->count - 1]);
+	while (os->count > 0) {
+		n->catalogue->listed -= kith_offer_listed(&os->table[os->count - 1]) != NULL ? 1 : 0;
+		n->catalogue->changes++;
+		take_out(n, os, &os->table[os->count - 1]);
+	}
 	if (os->timer != NULL)
 		kith_timer_fini(n, os->timer);
 	kith_mem_free(&n->alloc, os->timer);

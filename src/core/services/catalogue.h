@@ -44,6 +44,8 @@ struct kith_service_entry {
 	bool is_former;                   /* of the owner's life before; not deleted */
 	bool is_kept;                     /* the host has it as it is (core/node/kept.h) */
 	bool is_allowed;                  /* by the owner's certificate and addresses, as we hold them */
+	bool awaits_event : 1;            /* until its owner is back (core/services/changes.h) */
+	bool awaits_added : 1;            /* that event must report it as new */
 };
 
 /* Those of one owner. */
@@ -134,7 +136,7 @@ void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner);
 /* The owner's record is a newer one: what it offered in a life before becomes former, or goes, if it was
  * held failed (`was_up` is false) or says now that it has left. */
 void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool was_up);
-/* The peer is forgotten, and its slot is given back. */
+/* The peer is forgotten, and its slot is given back. This causes no event. */
 void kith_catalogue_forget(struct kith_node *n, struct kith_peer *owner);
 /* Asserts that all is what it should be. */
 void kith_catalogue_check(const struct kith_node *n);

@@ -254,8 +254,7 @@ static void of_who_was_held_failed_nothing_stays(void **state)
 	a.epoch++;
 	person_known(&f, &a);
 	assert_int_equal(fix_port(&f, &a.id.mid, "web"), -1);
-	/* Nobody is told of a service that was in no answer. */
-	assert_int_equal(fix_changes(&f, KITH_SERVICE_REMOVED), 0);
+	assert_int_equal(fix_changes(&f, KITH_SERVICE_REMOVED), 1);
 	fix_check(&f);
 	fix_end(&f);
 }
@@ -279,7 +278,7 @@ static void who_leaves_takes_them_along(void **state)
 	fix_forget(&f);
 	person_leaves(&f, &a);
 	assert_int_equal(fix_port(&f, &a.id.mid, "db"), -1);
-	assert_int_equal(fix_events(&f, KITH_EVENT_SERVICE), 0);
+	assert_int_equal(fix_changes(&f, KITH_SERVICE_REMOVED), 1);
 	assert_int_equal(f.n->catalogue->count, 0);
 	assert_int_equal(person_offers(&f, &a, &b, "db", 4, 80), KITH_STORE_OLD);
 	fix_check(&f);
