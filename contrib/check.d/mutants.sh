@@ -125,4 +125,5 @@ plant "verdict digests are not compared" src/core/detector/verdicts.c \
 . "$top_srcdir/contrib/check.d/mutants.mesh"
 . "$top_srcdir/contrib/check.d/mutants.metered"
 . "$top_srcdir/contrib/check.d/mutants.nat"
+. "$top_srcdir/contrib/check.d/mutants.services"
 done_testing

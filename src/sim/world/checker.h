@@ -38,6 +38,7 @@ enum { CHECKER_HOSTS_MAX = 1024 };
 	  "the revocation of an accuser, or after 300 s") \
 	X(LEAVE, "leave-is-final", "a member that left returns only in a later epoch") \
 	X(EVENTS, "events-follow-view", "the events are enough to reconstruct the members and their states") \
+	X(MIRROR, "events-follow-services", "a list built from service events equals the table") \
 	X(REVOKED, "revoked-is-gone", "a host never lists a member again after reporting it as revoked") \
 	X(DELETED, "nothing-deleted-returns", "a host never lists a record again that it removed " \
 	  "after its owner deleted it") \

@@ -38,6 +38,8 @@ bool watch_caught_up(struct cluster *c, uint32_t host, uint32_t peer, uint32_t o
 
 /* For sim/world/process.c only. */
 void watch_begin(struct cluster_node *n);
+/* The node has got its services without events. */
+void watch_table(struct cluster_node *n);
 void watch_end(struct cluster_node *n);
 void watch_durable(struct cluster_node *n);
 void watch_own(struct cluster_node *n);

@@ -446,13 +446,13 @@ static const struct {
 
 static void every_invariant_bites(void **state)
 {
-	/* The tests of liveness, stability, deletions, truth and key_order have these. */
+	/* The tests of liveness, stability, deletions, truth and key_order have these, and story_mirror. */
 	bool has_row[CHECKER_COUNT] = {
 		[CHECKER_DETECTED] = true, [CHECKER_REVIVED] = true, [CHECKER_DELIVERY] = true,
 		[CHECKER_CAUGHT_UP] = true, [CHECKER_CEILING] = true, [CHECKER_RECOVERY] = true,
 		[CHECKER_CALM] = true, [CHECKER_DELETED] = true, [CHECKER_TRUTHFUL] = true,
 		[CHECKER_READY] = true, [CHECKER_KEY_SECRET] = true, [CHECKER_KEY_FORWARD] = true,
-		[CHECKER_KEY_CONTACT] = true};
+		[CHECKER_KEY_CONTACT] = true, [CHECKER_MIRROR] = true};
 	struct fix f;
 	size_t i;
 
