@@ -19,6 +19,8 @@ libkith_wire_la_SOURCES = \
 	%D%/record.h \
 	%D%/record_id.c \
 	%D%/record_id.h \
+	%D%/roles.c \
+	%D%/roles.h \
 	%D%/service.c \
 	%D%/service.h \
 	%D%/vouching.c \

@@ -349,6 +349,14 @@ void kith_mp_put_bin(struct kith_mp_out *out, struct kith_bytes v)
 	msgpack_pack_bin_body(&to, v.p, v.len);
 }
 
+void kith_mp_put_str(struct kith_mp_out *out, struct kith_bytes v)
+{
+	struct msgpack_packer to = packer(out);
+
+	msgpack_pack_str(&to, v.len);
+	msgpack_pack_str_body(&to, v.p, v.len);
+}
+
 void kith_mp_put_nil(struct kith_mp_out *out)
 {
 	struct msgpack_packer to = packer(out);

@@ -48,6 +48,7 @@ void kith_mp_put_array(struct kith_mp_out *out, uint32_t count);
 void kith_mp_put_uint(struct kith_mp_out *out, uint32_t v);
 void kith_mp_put_int(struct kith_mp_out *out, int32_t v);
 void kith_mp_put_bin(struct kith_mp_out *out, struct kith_bytes v);
+void kith_mp_put_str(struct kith_mp_out *out, struct kith_bytes v);
 void kith_mp_put_nil(struct kith_mp_out *out);
 
 #endif

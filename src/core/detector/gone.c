@@ -104,6 +104,7 @@ void kith_gone_reached(struct kith_node *n, struct kith_peer *p)
 	p->is_reached = true;
 	if (!p->is_unconfirmed)
 		return;
+	n->peer_hooks->reappearing(n, p);
 	p->is_unconfirmed = p->is_kept = false;
 	kith_peer_changed(n, p);
 }

@@ -34,7 +34,9 @@ struct kith_ledger *kith_ledger(struct kith_node *n, struct kith_peer *p)
 	if (!kith_timer_init(n, &l->reprobe, KITH_TIMER_REPROBE, p) ||
 	    !kith_timer_init(n, &l->back, KITH_TIMER_BACK, p) ||
 	    !kith_timer_init(n, &l->silence.timer, KITH_TIMER_REACH, p) ||
+	    !kith_timer_init(n, &l->roles.timer, KITH_TIMER_ROLES, p) ||
 	    !kith_timer_init(n, &l->flap.release, KITH_TIMER_RELEASE, p)) {
+		kith_timer_fini(n, &l->roles.timer);
 		kith_timer_fini(n, &l->silence.timer);
 		kith_timer_fini(n, &l->back);
 		kith_timer_fini(n, &l->reprobe);
@@ -62,6 +64,7 @@ void kith_ledger_free(struct kith_node *n, struct kith_peer *p)
 	kith_timer_fini(n, &l->reprobe);
 	kith_timer_fini(n, &l->back);
 	kith_timer_fini(n, &l->silence.timer);
+	kith_timer_fini(n, &l->roles.timer);
 	kith_timer_fini(n, &l->flap.release);
 	kith_mem_free(&n->alloc, l->why.entries);
 	kith_mem_free(&n->alloc, l);
@@ -78,7 +81,7 @@ static bool says_nothing(const struct kith_node *n, const struct kith_ledger *l,
 	return l->kase == NULL && l->helper == 0 && l->why.total == 0 && l->numbered_epoch == 0 &&
 	       !l->peer->is_unconfirmed && l->numbered.last == 0 && !kith_timer_is_set(&l->reprobe) &&
 	       !kith_list_has(&l->queued) && !kith_timer_is_set(&l->back) &&
-	       kith_flap_is_calm(n, &l->flap) &&
+	       kith_flap_is_calm(n, &l->flap) && !kith_timer_is_set(&l->roles.timer) &&
 	       kith_silence_is_idle(n, &l->silence) &&
 	       (l->dispute.times == 0 ||
 		kith_us_elapsed(l->dispute.refuted, n->now) >= dispute_memory) &&

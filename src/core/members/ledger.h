@@ -63,6 +63,13 @@ struct kith_dispute {
 	uint8_t times;   /* saturating */
 };
 
+/* The wait for the services of a returning member (core/ingest/roles.h). */
+struct kith_role_wait {
+	kith_us returned_at;
+	kith_us agreed_until; /* its services were current shortly before then */
+	struct kith_timer timer;
+};
+
 struct kith_ledger {
 	struct kith_link link;  /* of all ledgers, that looked at least lately first */
 	struct kith_peer *peer; /* borrowed: whose it is */
@@ -80,6 +87,7 @@ struct kith_ledger {
 	struct kith_flap flap;
 	struct kith_dispute dispute;
 	struct kith_silence silence;
+	struct kith_role_wait roles;
 	kith_us hinted_at; /* start of the last round because a peer lists it as alive */
 	uint32_t helper; /* slot + 1 of through whom it answered last; 0: it answers itself */
 	struct kith_timer reprobe, back; /* own suspect probed again; announced absence over */

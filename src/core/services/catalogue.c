@@ -228,7 +228,8 @@ static void put(struct kith_node *n, struct kith_peer *owner, struct kith_servic
 	kith_fact_ref(&record->fact);
 	*o = (struct kith_service_entry){.record = record, .changed = n->now,
 					 .awaits_event = old.awaits_event,
-					 .awaits_added = old.awaits_added};
+					 .awaits_added = old.awaits_added,
+					 .withholds_roles = old.withholds_roles};
 	o->is_former = record->epoch != owner->record->epoch;
 	if (is_cut(record)) {
 		o->whole = join(n, owner, os, record);

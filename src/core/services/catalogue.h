@@ -46,6 +46,7 @@ struct kith_service_entry {
 	bool is_allowed;                  /* by the owner's certificate and addresses, as we hold them */
 	bool awaits_event : 1;            /* until its owner is back (core/services/changes.h) */
 	bool awaits_added : 1;            /* that event must report it as new */
+	bool withholds_roles : 1;         /* see core/ingest/roles.h */
 };
 
 /* Those of one owner. */

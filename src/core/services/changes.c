@@ -84,6 +84,21 @@ void kith_catalogue_report(struct kith_node *n, const struct kith_peer *owner,
 	}
 }
 
+void kith_catalogue_withhold_roles(struct kith_node *n, const struct kith_peer *owner,
+				   struct kith_service_entry *o, bool withholds)
+{
+	const struct kith_service_record *s = kith_offer_listed(o);
+
+	if (o->withholds_roles == withholds)
+		return;
+	o->withholds_roles = withholds;
+	if (s == NULL || !s->has_role)
+		return;
+	kith_deltas_add(&n->peers->deltas, &n->alloc, n->peers->count + n->catalogue->count,
+			&s->mid, s->key);
+	report(n, owner, o, KITH_SERVICE_CHANGED);
+}
+
 void kith_catalogue_report_waiting(struct kith_node *n, const struct kith_peer *owner)
 {
 	const struct kith_service_entries *os = kith_catalogue_of(n, owner);

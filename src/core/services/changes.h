@@ -15,6 +15,9 @@
 void kith_catalogue_report(struct kith_node *n, const struct kith_peer *owner,
 			   struct kith_service_entry *o, const struct kith_service_record *was,
 			   const struct kith_service_record *is);
+/* Hides or shows the roles among the tags of the entry, and reports that as a change. */
+void kith_catalogue_withhold_roles(struct kith_node *n, const struct kith_peer *owner,
+				   struct kith_service_entry *o, bool withholds);
 /* Reports the changes that have waited, unless the owner is still failed or quarantined. */
 void kith_catalogue_report_waiting(struct kith_node *n, const struct kith_peer *owner);
 /* Reports the removal of all services of an owner that is about to be forgotten. */

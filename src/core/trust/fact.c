@@ -7,6 +7,7 @@
 #include "core/runtime/state.h"
 #include "core/trust/pool.h"
 #include "seal/certificate.h"
+#include "wire/roles.h"
 #include <string.h>
 
 static struct kith_pool_key key_of(const struct kith_node *n, struct kith_bytes raw,
@@ -172,18 +173,31 @@ struct kith_service_body kith_service_body_of(const struct kith_service_record *
 	return body;
 }
 
-/* Copies `raw`, in which `bytes` are the valid body. */
+struct kith_bytes kith_service_plain_tags(const struct kith_service_record *s)
+{
+	const uint8_t *tags = (const uint8_t *)(s + 1);
+
+	KITH_ASSERT(s->has_role);
+	return (struct kith_bytes){tags, (size_t)(s->fact.raw.p - tags)};
+}
+
+/* Copies `raw`, in which `bytes` are the valid body. Any plain tags lie before that copy. */
 static struct kith_service_record *service_copy(struct kith_node *n, struct kith_bytes raw,
 						struct kith_bytes bytes,
 						const struct kith_service_body *body)
 {
-	struct kith_service_record *s = fact_new(n, sizeof(*s), raw);
+	const bool has_role = kith_roles_exceed(body, &(struct kith_service_body){});
+	struct kith_service_record *s =
+		fact_new(n, sizeof(*s) + (has_role ? kith_roles_omit(body, NULL) : 0), raw);
 
 	static_assert(KITH_PARTS_WHOLE <= UINT16_MAX, "body_len has room");
 	if (s == NULL)
 		return NULL;
 	memcpy(s->key, body->key, sizeof(s->key));
 	s->flags = body->flags;
+	s->has_role = has_role;
+	if (has_role)
+		(void)kith_roles_omit(body, (uint8_t *)(s + 1));
 	s->body_at = (uint16_t)(bytes.p - raw.p);
 	s->body_len = (uint16_t)bytes.len;
 	return s;

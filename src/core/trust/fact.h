@@ -55,6 +55,7 @@ struct kith_service_record {
 	uint8_t key[KITH_SERVICE_KEY];
 	uint16_t body_at, body_len; /* in the bytes */
 	uint8_t flags;
+	bool has_role; /* see wire/roles.h */
 };
 
 /* Sizes of a service that is sent in fragments (core/services/parts.h). */
@@ -113,6 +114,8 @@ static inline struct kith_service_record *kith_service_record_of(struct kith_fac
 
 /* The result points into the record. */
 struct kith_service_body kith_service_body_of(const struct kith_service_record *s);
+/* Returns the tags of a record that has a role, without its roles. They last as long as the record. */
+struct kith_bytes kith_service_plain_tags(const struct kith_service_record *s);
 
 /* The key of a service with this id. */
 void kith_service_key(uint8_t key[KITH_SERVICE_KEY], struct kith_bytes id);

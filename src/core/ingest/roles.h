@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * core/ingest/roles.h: withholds the roles of a returning member until its services are current.
+ *
+ * The answer that ends a failure can come before the records that changed meanwhile, and a demoted
+ * primary would get writes again. Only the owner knows its present record, so the node fetches it
+ * from there. A sync with the owner, or an equal view digest, confirms all its services at once.
+ * After ten periods the usual repair has run, and the roles count in any case.
+ */
+#ifndef KITH_CORE_ROLES_H
+#define KITH_CORE_ROLES_H
+
+#include "wire/record.h"
+
+struct kith_node;
+struct kith_peer;
+
+/* p is about to be neither failed nor unconfirmed any more. */
+void kith_roles_on_return(struct kith_node *n, struct kith_peer *p);
+/* p has completed a sync with this node, or has shown the same view digest. */
+void kith_roles_on_agreement(struct kith_node *n, struct kith_peer *p);
+/* p has itself sent this record of its service `key`, and the store has seen it. */
+void kith_roles_on_record(struct kith_node *n, struct kith_peer *p, const uint8_t *key,
+			  const struct kith_record_head *head);
+
+#endif

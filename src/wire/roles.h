@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * wire/roles.h: the roles of a service, which are the tags that its checks decide
+ * (base/checked_tags.h). Each function takes a valid body.
+ */
+#ifndef KITH_WIRE_ROLES_H
+#define KITH_WIRE_ROLES_H
+
+#include "wire/service.h"
+
+/* Returns whether `a` has a role, and `b` lacks that tag. */
+bool kith_roles_exceed(const struct kith_service_body *a, const struct kith_service_body *b);
+/* Encodes the tags that are no roles, and returns their length. With `out` NULL, only measures. */
+size_t kith_roles_omit(const struct kith_service_body *body, uint8_t *out);
+
+#endif
