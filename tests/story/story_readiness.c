@@ -3,6 +3,7 @@
 #include "core/node/node.h"
 #include "sim/world/offers.h"
 #include "sim/world/process.h"
+#include "sim/world/topology.h"
 #include "story/story.h"
 
 #include <string.h>
@@ -522,6 +523,25 @@ static void a_restart_with_a_wrong_clock_trusts_no_snapshot(void **state)
 	}
 }
 
+/* The hub cannot dial its only peer, which sees no reason for a sync. */
+static void a_renewed_hub_becomes_ready_beside_a_branch_behind_nat(void **)
+{
+	struct cluster *c = new_cluster(3, 2, 0);
+	uint32_t hub = 0;
+
+	c->opts.is_mesh_partial = true;
+	topology_place(&c->net, 2, 2, 30 * S);
+	for (uint32_t i = 0; i < c->count; i++)
+		start(c, i);
+	cluster_run(c, 60 * S);
+	cluster_power_off(c, 1);
+	cluster_renew(c, hub, 200 - HOUR_S);
+	cluster_wait(c, 90 * S, is_unready, &hub, "the expiry");
+	cluster_renew(c, hub, HOUR_S);
+	becomes_ready(c, hub, 0, 35 * S);
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -553,6 +573,7 @@ int main(void)
 		cmocka_unit_test(the_wrong_clocks_of_others_take_no_readiness),
 		cmocka_unit_test(a_sync_that_brought_no_member_is_no_cold_start),
 		cmocka_unit_test(a_restart_with_a_wrong_clock_trusts_no_snapshot),
+		cmocka_unit_test(a_renewed_hub_becomes_ready_beside_a_branch_behind_nat),
 	};
 
 	return story_run(tests);

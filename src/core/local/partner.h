@@ -71,6 +71,8 @@ bool kith_partner_is_waiting(const struct kith_node *n);
 /* A synchronisation with this member is complete; `news` records were. is_ours: we began it. */
 void kith_partner_synced(struct kith_node *n, const struct kith_mid *peer, uint32_t news,
 			 bool is_ours);
+/* p has shown the same view digest. A waiting node that cannot dial p counts that as a sync. */
+void kith_partner_agrees(struct kith_node *n, const struct kith_peer *p);
 /* The stream of one that we began ended. */
 void kith_partner_on_end(struct kith_node *n, uint64_t stream, enum kith_seed_result result);
 /* Returns the node's place among the repairers of its zone, or KITH_ZONE_REPAIRERS if it is none. */
