@@ -19,10 +19,10 @@ static bool is_same(const struct kith_service_body *a, const struct kith_service
 }
 
 static void emit(struct kith_node *n, const struct kith_peer *owner,
-		 const struct kith_service_record *s, enum kith_service_change change)
+		 const struct kith_service_record *s, enum kith_service_change change,
+		 bool has_left)
 {
 	const struct kith_service_body body = kith_service_body_of(s);
-	const bool has_left = owner->record->body.state == KITH_MEMBER_LEFT;
 	struct kith_event e = {.kind = KITH_EVENT_SERVICE,
 			       .mid = s->mid,
 			       .from = owner->status,
@@ -53,7 +53,7 @@ static void report(struct kith_node *n, const struct kith_peer *owner, struct ki
 		o->awaits_event = true;
 	} else if (owner->status != KITH_STATUS_LEFT &&
 		   kith_own_is_started(n)) { /* a program reads the restored services itself */
-		emit(n, owner, kith_offer_listed(o), change);
+		emit(n, owner, kith_offer_listed(o), change, false);
 	}
 }
 
@@ -80,7 +80,8 @@ void kith_catalogue_report(struct kith_node *n, const struct kith_peer *owner,
 		report_update(n, owner, o, was);
 	} else if (was != NULL) {
 		n->catalogue->changes++;
-		emit(n, owner, was, KITH_SERVICE_REMOVED);
+		emit(n, owner, was, KITH_SERVICE_REMOVED,
+		     owner->record->body.state == KITH_MEMBER_LEFT);
 	}
 }
 
@@ -119,5 +120,6 @@ void kith_catalogue_report_forgotten(struct kith_node *n, const struct kith_peer
 
 	for (uint32_t i = 0; os != NULL && i < os->count; i++)
 		if (kith_offer_listed(&os->table[i]) != NULL)
-			emit(n, owner, kith_offer_listed(&os->table[i]), KITH_SERVICE_REMOVED);
+			emit(n, owner, kith_offer_listed(&os->table[i]), KITH_SERVICE_REMOVED,
+			     true);
 }

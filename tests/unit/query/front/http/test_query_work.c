@@ -98,6 +98,36 @@ static void churn_does_not_displace_a_failure(void **state)
 	churn_close(&w);
 }
 
+static void expect_member_entry(void *, const struct kith_history_entry *e)
+{
+	assert_string_equal(e->kind, "member");
+}
+
+/* A running member goes that way when it expires. */
+static void a_forgotten_member_removes_its_services_by_name(void **)
+{
+	static struct churn_world w;
+	struct kith_http_call *c;
+	char target[80];
+
+	churn_open(&w, 2);
+	assert_int_equal(person_offers(&w.fix, w.people, &w.people[1], "web", 1, 80),
+			 KITH_STORE_NEWS);
+	churn_turn(&w, 0);
+	snprintf(target, sizeof(target), "/kith/v1/changes?kinds=service&from=%" PRIu64,
+		 w.directory.index);
+	w.app.host.record = expect_member_entry;
+	kith_out_settle(w.fix.n);
+	kith_peer_reap(w.fix.n, person_peer(&w.fix, w.people));
+	churn_turn(&w, 0);
+	c = churn_ask(&w, target, NULL);
+	kith_buf_add(&c->body, "", 1);
+	assert_non_null(strstr((const char *)c->body.p, "\"node\":\"p1\""));
+	assert_non_null(strstr((const char *)c->body.p, "\"change\":\"removed\""));
+	kith_http_close(&c);
+	churn_close(&w);
+}
+
 static void set_all(struct churn_world *w, enum kith_status status)
 {
 	for (uint32_t i = 0; i < w->people_count; i++) {
@@ -181,6 +211,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(twice_the_catalogue_takes_the_same_work),
 		cmocka_unit_test(churn_does_not_displace_a_failure),
+		cmocka_unit_test(a_forgotten_member_removes_its_services_by_name),
 		cmocka_unit_test(a_review_in_turns_loses_no_quick_change),
 		cmocka_unit_test(hints_find_namesakes_without_a_walk),
 	};
