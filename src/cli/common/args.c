@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/glob.h"
+#include "base/option.h"
 #include "files/suggest.h"
 
 #include <ctype.h>
@@ -164,6 +165,27 @@ static const char *abbreviated(const struct kith_flag *flag, char **argv)
 	return text;
 }
 
+static bool is_flag(const struct table *t, const char *word)
+{
+	for (unsigned i = 0; i < t->count; i++)
+		if (kith_option_is_long(word, t->flags[i]->name, false))
+			return true;
+	return kith_option_is_short(word, t->letters) &&
+	       !((word[1] == 's' || word[1] == 't') && is_word(word + 2)); /* see one_dash() */
+}
+
+/* The value of the following flag may be a secret. */
+static enum kith_exit lacks_value(struct kith_cli *c, const struct kith_flag *flag, const char *next)
+{
+	char hint[HINT_MAX];
+
+	snprintf(hint, sizeof(hint), "add the value; if it looks like a flag, write --%s=%s", flag->name,
+		 flag->value);
+	return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint,
+			     "flag --%s needs a value, but is followed by %.*s", flag->name,
+			     next[1] == '-' ? (int)strcspn(next, "=") : 2, next);
+}
+
 static enum kith_exit walk(struct kith_cli *c, struct kith_args *a, const struct table *t,
 			   const char *order, int argc, char **argv)
 {
@@ -182,6 +204,8 @@ static enum kith_exit walk(struct kith_cli *c, struct kith_args *a, const struct
 			return unknown_flag(c, t, abbreviated(flag, argv));
 		if ((got == 's' || got == 't') && optarg == argv[optind - 1] + 2 && is_word(optarg))
 			return one_dash(c, argv[optind - 1]);
+		if (flag->value != NULL && optarg == argv[optind - 1] && is_flag(t, optarg))
+			return lacks_value(c, flag, optarg);
 		if (a->given_count == KITH_ARGS_FLAGS_MAX)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL, "too many flags");
 		a->given[a->given_count].flag = flag;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/config/args.h"
+#include "base/option.h"
 #include "files/suggest.h"
 #include <getopt.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 enum { USAGE = 2, LONG_ONLY = 256 };
 enum { OPT_CHECK = LONG_ONLY, OPT_DEV, OPT_STATE, OPT_SOCKET, OPT_LOG, OPT_PRINT, OPT_VERSION };
 
+#define LETTERS "c:o:vqhV"
 static const struct option options[] = {
 	{"config", required_argument, NULL, 'c'},
 	{"check", optional_argument, NULL, OPT_CHECK},
@@ -86,6 +88,22 @@ static int unknown(const char *word, struct kith_report *r)
 	return USAGE;
 }
 
+static bool is_option(const char *word)
+{
+	for (const struct option *o = options; o->name != NULL; o++)
+		if (kith_option_is_long(word, o->name, true))
+			return true;
+	return kith_option_is_short(word, LETTERS);
+}
+
+static int lacks_value(const char *word, const char *next, struct kith_report *r)
+{
+	kith_report_add(r, "kithd", 0, "%s needs a value, but is followed by %.*s; add the value, or if it "
+			"looks like an option, write %s%sVALUE", word, (int)strcspn(next, "="), next, word,
+			word[1] == '-' ? "=" : "");
+	return USAGE;
+}
+
 static int take(struct kith_args *a, int option, const char *word, struct kith_report *r)
 {
 	switch (option) {
@@ -146,10 +164,13 @@ int kith_args_read(struct kith_args *a, int argc, char **argv, struct kith_repor
 		/* The word that is read now: getopt tells only of single letters what was wrong. */
 		int at = optind;
 
-		option = getopt_long(argc, argv, "+:c:o:vqhV", options, NULL);
+		option = getopt_long(argc, argv, "+:" LETTERS, options, NULL);
 		if (option == -1)
 			break;
-		code = take(a, option, at < argc ? argv[at] : "", r);
+		if (option != ':' && optind == at + 2 && is_option(argv[at + 1]))
+			code = lacks_value(argv[at], argv[at + 1], r);
+		else
+			code = take(a, option, at < argc ? argv[at] : "", r);
 	}
 	if (code == 0 && optind < argc)
 		code = fail(r, "unexpected argument: ", argv[optind]);

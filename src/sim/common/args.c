@@ -2,12 +2,21 @@
 #include "sim/common/args.h"
 #include "base/ascii.h"
 #include "base/duration.h"
+#include "base/option.h"
 
 #include <assert.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+static bool is_flag(const struct sim_flag *flags, const char *word)
+{
+	for (; flags->name != NULL; flags++)
+		if (kith_option_is_long(word, flags->name, true))
+			return true;
+	return false;
+}
 
 bool sim_args_read(struct sim_args *a, const struct sim_flag *flags, int argc, char **argv)
 {
@@ -27,6 +36,12 @@ bool sim_args_read(struct sim_args *a, const struct sim_flag *flags, int argc, c
 	while ((found = getopt_long(argc, argv, "", options, NULL)) != -1) {
 		if (found < 256)
 			return false; /* getopt has said why */
+		if (optarg == argv[optind - 1] && is_flag(flags, optarg)) {
+			fprintf(stderr, "kith-sim: --%s needs a value, but is followed by %s; "
+				"add the value, or write --%s=%s\n", flags[found - 256].name, optarg,
+				flags[found - 256].name, optarg);
+			return false;
+		}
 		a->values[found - 256] = optarg != NULL ? optarg : "";
 	}
 	a->operands = argv + optind;

@@ -98,6 +98,37 @@ static void a_command_keeps_its_flags(void **state)
 	assert_string_equal(args.operands[1], "-v");
 }
 
+static void a_flag_is_no_value(void **)
+{
+	static const char *const flags[] = {"--all", "--json", "--zone=b", "-a", "-qj", "-t5s", "-qzb",
+					    "--"};
+
+	for (size_t i = 0; i < sizeof(flags) / sizeof(*flags); i++) {
+		assert_int_equal(PARSE("admit", "x", "--zone", flags[i], "y"), KITH_EXIT_USAGE);
+		assert_int_equal(PARSE("run", "-az", flags[i], "ls"), KITH_EXIT_USAGE);
+	}
+	assert_int_equal(PARSE("-s", "--zone=secret", "x", "-z", "--zone=secret"), KITH_EXIT_USAGE);
+	assert_string_equal(cli.failure.message, "flag --zone needs a value, but is followed by --zone");
+	assert_string_equal(cli.failure.hint, "add the value; if it looks like a flag, write --zone=ZONE");
+	assert_int_equal(PARSE("--socket", "-q", "status"), KITH_EXIT_USAGE);
+}
+
+static void other_values_may_begin_with_a_dash(void **)
+{
+	static const char *const values[] = {"-", "-1", "-0.5", "", "---", "--al", "--all gone", "--allow",
+					     "--=", "-x", "-qx", "-:", "-z is full", "-test"};
+
+	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
+		assert_int_equal(PARSE("admit", "x", "--zone", values[i]), KITH_EXIT_YES);
+		assert_string_equal(kith_args_get(&args, "zone"), values[i]);
+	}
+	assert_int_equal(PARSE("admit", "x", "--zone=--all"), KITH_EXIT_YES);
+	assert_string_equal(kith_args_get(&args, "zone"), "--all");
+	assert_int_equal(PARSE("admit", "x", "-z-a"), KITH_EXIT_YES);
+	assert_string_equal(kith_args_get(&args, "zone"), "-a");
+	assert_int_equal(PARSE("run", "ls", "--zone", "--all"), KITH_EXIT_YES);
+}
+
 static void mistakes_have_a_sentence(void **state)
 {
 	(void)state;
@@ -127,8 +158,8 @@ static void names_are_not_abbreviated(void **state)
 	assert_int_equal(PARSE("members", "--al"), KITH_EXIT_USAGE);
 	assert_int_equal(PARSE("members", "--zon=b"), KITH_EXIT_USAGE);
 	assert_int_equal(PARSE("members", "--zon", "b"), KITH_EXIT_USAGE);
-	assert_int_equal(PARSE("members", "--zone", "--all"), KITH_EXIT_YES);
-	assert_string_equal(kith_args_get(&args, "zone"), "--all");
+	assert_int_equal(PARSE("members", "--zone", "--zon"), KITH_EXIT_YES);
+	assert_string_equal(kith_args_get(&args, "zone"), "--zon");
 }
 
 static void too_many_flags(void **state)
@@ -195,6 +226,8 @@ int main(void)
 		cmocka_unit_test(two_dashes_end_the_flags),
 		cmocka_unit_test(the_last_value_wins_and_all_are_walked),
 		cmocka_unit_test(a_command_keeps_its_flags),
+		cmocka_unit_test(a_flag_is_no_value),
+		cmocka_unit_test(other_values_may_begin_with_a_dash),
 		cmocka_unit_test(mistakes_have_a_sentence),
 		cmocka_unit_test(names_are_not_abbreviated),
 		cmocka_unit_test(too_many_flags),

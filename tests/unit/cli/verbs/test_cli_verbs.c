@@ -60,6 +60,48 @@ static void flags_do_not_collide(void **state)
 	}
 }
 
+static void assert_not_swallowed(const struct kith_verb *v, const char *flag, const char *next)
+{
+	char words[3][48];
+	char *argv[] = {words[0], words[1], words[2], NULL};
+	struct kith_args a = {.given_count = 0};
+	struct kith_cli c = {.err = NULL};
+
+	snprintf(words[0], sizeof(words[0]), "%s", v->name);
+	snprintf(words[1], sizeof(words[1]), "--%s", flag);
+	snprintf(words[2], sizeof(words[2]), "%s", next);
+	if (kith_args_after(&c, &a, 3, argv, 0, v->flags, v->operands == KITH_OPERANDS_COMMAND) !=
+		    KITH_EXIT_USAGE ||
+	    strstr(c.failure.message, "needs a value, but") == NULL)
+		fail_msg("kith %s --%s swallows %s", v->name, flag, next);
+}
+
+static void assert_swallows_none(const struct kith_verb *v, const struct kith_flag *flags,
+				 const struct kith_flag *following)
+{
+	char next[48];
+
+	if (flags == NULL || following == NULL)
+		return;
+	for (const struct kith_flag *f = flags; f->name != NULL; f++)
+		for (const struct kith_flag *g = following; f->value != NULL && g->name != NULL; g++) {
+			snprintf(next, sizeof(next), "--%s", g->name);
+			assert_not_swallowed(v, f->name, next);
+			if (g->letter != 0)
+				assert_not_swallowed(v, f->name, (const char[]){'-', g->letter, '\0'});
+		}
+}
+
+static void no_flag_swallows_another(void **)
+{
+	for (size_t i = 0; kith_verbs[i] != NULL; i++) {
+		const struct kith_flag *const tables[] = {kith_global_flags, kith_verbs[i]->flags};
+
+		for (int pair = 0; pair < 4; pair++)
+			assert_swallows_none(kith_verbs[i], tables[pair / 2], tables[pair % 2]);
+	}
+}
+
 static void names_are_unique_and_groups_hang_together(void **state)
 {
 	(void)state;
@@ -160,6 +202,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_row_is_whole),
 		cmocka_unit_test(flags_do_not_collide),
+		cmocka_unit_test(no_flag_swallows_another),
 		cmocka_unit_test(names_are_unique_and_groups_hang_together),
 		cmocka_unit_test(guesses),
 		cmocka_unit_test(hints_address_the_named_member),

@@ -79,12 +79,27 @@ static void mistakes(void **state)
 	kith_report_clear(&report);
 }
 
+static void an_option_is_no_value(void **)
+{
+	assert_int_equal(read_args("kithd --state --dev"), 2);
+	assert_string_equal(kith_report_text(&report),
+			    "kithd: --state needs a value, but is followed by --dev; add the value, "
+			    "or if it looks like an option, write --state=VALUE\n");
+	assert_int_equal(read_args("kithd -vc --check=bind"), 2);
+	assert_int_equal(read_args("kithd --socket --print"), 2);
+	assert_int_equal(read_args("kithd --state -q"), 2);
+	assert_int_equal(read_args("kithd --check --dev --state=--dev -c -x"), 0);
+	assert_string_equal(args.state, "--dev");
+	assert_string_equal(args.config, "-x");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(modes),
 		cmocka_unit_test(settings),
 		cmocka_unit_test(mistakes),
+		cmocka_unit_test(an_option_is_no_value),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -87,6 +87,18 @@ static void flags(void **state)
 	assert_string_equal(a.operands[1], "b");
 }
 
+static void a_flag_is_no_value(void **)
+{
+	static const struct sim_flag table[] = {{"out", "FILE", ""}, {"log", NULL, ""}, {NULL, NULL, NULL}};
+	char run[] = "run", out[] = "--out", log[] = "--log", dash[] = "-", joined[] = "--out=--log";
+	struct sim_args a;
+
+	assert_false(sim_args_read(&a, table, 3, (char *[]){run, out, log, NULL}));
+	assert_true(sim_args_read(&a, table, 3, (char *[]){run, out, dash, NULL}));
+	assert_true(sim_args_read(&a, table, 2, (char *[]){run, joined, NULL}));
+	assert_string_equal(sim_args_get(&a, "out"), "--log");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -94,6 +106,7 @@ int main(void)
 		cmocka_unit_test(shares),
 		cmocka_unit_test(numbers),
 		cmocka_unit_test(flags),
+		cmocka_unit_test(a_flag_is_no_value),
 	};
 
 	return cmocka_run_group_tests_name("sim/args", tests, NULL, NULL);
