@@ -275,9 +275,17 @@ def replaced_host():
               code == REFUSED and f"{new.id}  alive" in shown and f"{old.id}  {state}" in shown
               and "revoked" not in Path("prod.issued").read_text(), shown)
         a.kith("forget", old.id, code=None)
+    done = a.kith("revoke", "db", code=None)
+    check("a script cannot revoke the successor of a forgotten host, and gets both ids",
+          done.returncode == USAGE and old.id in done.stderr and new.id in done.stderr
+          and "revoked" not in Path("prod.issued").read_text(), done.stderr)
+    os.rename("prod.issued", "elsewhere")
+    check("also if only kithd's history has that host", old.id in a.kith("revoke", "db", code=USAGE).stderr)
+    os.rename("elsewhere", "prod.issued")
     check("yes expels the live one", revoke_on_terminal(a, "db", b"yes\n")[0] == 0 and new.process.wait(30))
+    a.kith("revoke", old.id)
     third = admitted(clock, a, "db", "third")
-    check("a script is not asked", a.ask("revoke", "db")["id"] == third.id)
+    check("a script is not asked once the others are revoked", a.ask("revoke", "db")["id"] == third.id)
     for flag in "quiet", "json":
         admitted(clock, a, "db", flag)
         check(f"nor with --{flag} on a terminal", revoke_on_terminal(a, f"db --{flag}", b"\n")[0] == 0)

@@ -50,6 +50,8 @@ done
 id=$(ask a --json why e | python3 -c 'import json, sys; print(json.load(sys.stdin)["member"]["id"])')
 check "a ticket's host is converted" ask a -q renew "$id" -a "$authority"
 try revoke e -a "$authority"
+claim_exit "a script needs the id while the spare identity is valid" 2 "$id" "only in the signing log"
+try revoke "$id" -a "$authority"
 claim_exit "its former ticket, spare identity and unused renewer are listed" 0 \
 	"If it held this ticket" "other identity of e" "Its renewer e"
 renewer=$(echo "$out" | sed -n '/Its renewer e/{n;s/.*retire //p;}')

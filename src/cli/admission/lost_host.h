@@ -25,9 +25,9 @@ struct kith_loss kith_loss_survey(const struct kith_cli *c, const struct kith_si
 void kith_loss_advise(struct kith_cli *c, const struct kith_signer *signer,
 		      const struct kith_mid *id, const struct kith_certificate *cert,
 		      const struct kith_loss *loss);
-/* If other valid identities have the name of `m`, lists them and asks on a terminal. `r` is the
- * answer to kith.member. REFUSED: the operator did not confirm. USAGE: nobody can be asked, and
- * kithd lists a namesake. */
+/* If other identities have the name of `m`, even forgotten ones, lists them and asks on a terminal.
+ * `r` is the answer to kith.member. REFUSED: the operator did not confirm. USAGE: nobody can be
+ * asked. */
 enum kith_exit kith_loss_confirm(struct kith_cli *c, const struct kith_signer *signer,
 				 const struct kith_listed *m, struct kith_reply *r);
 

@@ -333,7 +333,7 @@ const struct kith_verb kith_verb_revoke = {
 		"cannot be undone: to bring the host back, admit it with a new identity.\n"
 		"NODE is a name, an id, or the first four or more digits of an id. A full id\n"
 		"need not belong to a listed member, nor need a name that kith issued lists.\n"
-		"If several listed members have the name, a script must give the id.",
+		"If a former host had the name and is not revoked, a script must give the id.",
 	.example = "db-1 --authority prod.authority",
 	.flags = kith_revoke_flags,
 	.operands_min = 1,
