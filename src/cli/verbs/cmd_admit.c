@@ -28,8 +28,8 @@ static const struct kith_flag kith_admit_flags[] = {
 	{"external", 0, NULL, "allow services at addresses other than the host's"},
 	{"no-events", 0, NULL, "withhold the right to send events"},
 	{"no-queries", 0, NULL, "withhold the right to send queries"},
-	{"reset-scope", 0, NULL, "lift the host's former limits that no flag repeats"},
-	{"days", 'd', "N", "certificate lifetime in days (default 3650)"},
+	{"reset-scope", 0, NULL, "keep none of the host's former limits, rights and days"},
+	{"days", 'd', "N", "certificate lifetime in days (default: as before, or 3650)"},
 	{"key", 'k', "PK", "the host's public key, from kith init --identity"},
 	{"absence", 0, "KIND", "what its absence means: auto, failure, or sleep for a laptop"},
 	{"metered", 0, "yes|no", "whether it pays for the bytes of its line, in a partial mesh"},
@@ -208,7 +208,7 @@ const struct kith_verb kith_verb_admit = {
 		"Otherwise prints the new host's identity file, which must stay secret.\n"
 		"Install it on the new host with kith join FILE.\n"
 		"A delegated authority's scope supplies the default zone, services and rights.\n"
-		"A host that is admitted again keeps each limit that no flag replaces.\n"
+		"A host that is admitted again keeps its limits, --external and --days.\n"
 		"With --key, the private key never leaves the new host. Needs no daemon.",
 	.example = "db-1 --ssh root@db-1",
 	.flags = kith_admit_flags,

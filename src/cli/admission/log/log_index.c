@@ -13,6 +13,7 @@
 #include <string.h>
 
 enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS, RECORD };
+enum { DAY_S = 86400, LOGGING_MAX_S = 30 /* from a signature to its entry */ };
 
 static uint32_t read_time(const char *text)
 {
@@ -28,6 +29,22 @@ static enum kith_signed_kind read_kind(const char *word)
 	if (strcmp(word, "revoked") == 0 || strcmp(word, "retired") == 0)
 		return KITH_SIGNED_ENDED;
 	return strcmp(word, "renewer") == 0 ? KITH_SIGNED_RENEWER : KITH_SIGNED_DELEGATION;
+}
+
+static int64_t life_s(const struct kith_certificate *cert)
+{
+	return cert->not_after - (int64_t)(cert->serial / 1000);
+}
+
+/* The log has no options, but --days gives whole days. The spread default of a renewal or of an older
+ * release does not, and neither does a certificate that ends with its signer. */
+static unsigned long chosen_days(const struct kith_certificate *cert)
+{
+	const int64_t at_most_s = life_s(cert) + LOGGING_MAX_S;
+
+	return at_most_s > 0 && at_most_s % DAY_S <= 2 * LOGGING_MAX_S
+		       ? (unsigned long)(at_most_s / DAY_S)
+		       : 0;
 }
 
 static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
@@ -56,6 +73,7 @@ static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 		e.delegation.len = 0;
 	e.cert.serial = (uint64_t)read_time(words[TIME]) * 1000;
 	e.cert.not_after = read_time(words[UNTIL]);
+	e.days = chosen_days(&e.cert);
 	snprintf(e.cert.name, sizeof(e.cert.name), "%s", words[NAME]);
 	snprintf(e.cert.zone, sizeof(e.cert.zone), "%s", words[ZONE]);
 	snprintf(e.cert.roles, sizeof(e.cert.roles), "%s", words[SERVICES]);
@@ -84,6 +102,11 @@ static void supersede(struct kith_signed_entry *e, struct kith_signed_entry late
 	if (e->kind == KITH_SIGNED_ENDED)
 		return;
 	later.first_number = e->first_number;
+	/* A plain renewal lengthens the chosen lifetime, but does not lift it. */
+	if (later.days == 0 && e->days != 0)
+		later.days = life_s(&later.cert) > (int64_t)e->days * DAY_S
+				     ? (unsigned long)(life_s(&later.cert) / DAY_S)
+				     : e->days;
 	if (later.kind != KITH_SIGNED_ENDED)
 		*e = later;
 	e->kind = later.kind;

@@ -25,6 +25,7 @@ struct kith_signed_entry {
 	size_t number;
 	size_t first_number; /* of its admission, from 1; 0 if the log begins with its renewal */
 	bool has_rights;     /* older releases logged none; `cert` then has the default ones */
+	unsigned long days;  /* the lifetime that the signer chose for a host; 0: none */
 	struct kith_certificate cert; /* without keys; its serial is the second of signing */
 };
 
