@@ -105,6 +105,12 @@ static void explain(struct kith_cli *c, struct kith_reply *progress,
 	kith_cli_say(c, "The cluster key is %s.", id);
 	if (*kith_rotation_names(progress, "absent", names) != '\0')
 		kith_cli_say(c, "Absent: %s", names);
+	if (kith_reply_bool(progress->root, "may_be_cut_off", false))
+		fprintf(c->err,
+			"kith: warning: many hosts of tickets have failed, and still have the "
+			"former key\n"
+			"      If they run behind a cut, they %s when it ends; see kith members.\n",
+			grace_until_s != 0 ? "get the new key" : "need a new ticket");
 	kith_unlisted_say(c, unlisted);
 	if (grace_until_s != 0)
 		kith_cli_say(c,

@@ -12,8 +12,9 @@
 #include "cli/rpc/ask.h"
 
 enum kith_reach {
-	KITH_REACH_OK,	    /* a member has answered, or no other one should be running */
-	KITH_REACH_UNKNOWN, /* no other member runs, as far as kithd knows, but one should */
+	KITH_REACH_OK,		/* a member has answered, or no other one should be running */
+	KITH_REACH_MOST_FAILED, /* one has answered, but many hosts of tickets have vanished */
+	KITH_REACH_UNKNOWN,	/* no other member runs, as far as kithd knows, but one should */
 	KITH_REACH_CUT_OFF /* kithd is unanswered, in a minority, expired, or alone and not ready */
 };
 
@@ -26,7 +27,5 @@ struct kith_expulsion {
 /* Reports no failure. Takes about 6 s if the members are silent, and up to 20 s without UDP.
  * `coming` is NULL if kithd has the change already. */
 enum kith_reach kith_reach_test(const struct kith_cli *c, const struct kith_expulsion *coming);
-/* The same for a change that the vanished hosts of tickets do not need, even if they still run. */
-enum kith_reach kith_reach_test_lasting(const struct kith_cli *c);
 
 #endif

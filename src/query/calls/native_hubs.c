@@ -94,7 +94,7 @@ void kith_native_hubs(struct kith_request *r)
 			    kith_hub_list_read(&held, list) && kith_hub_list_is_converted(&held));
 	kith_write_key_bool(&r->w, "is_proven",
 			    kith_node_hubs_of(node, &self.mid) == KITH_HUBS_FOLLOWED);
-	kith_write_key_bool(&r->w, "may_be_cut_off", view.may_be_cut_off || !view.joined);
+	kith_write_key_bool(&r->w, "may_be_cut_off", view.isolated || !view.joined);
 	kith_write_key_u64(&r->w, "running_hubs", count_running_hubs(node));
 	for (enum kith_hubs_group group = 0; group <= too_old; group++)
 		write_group(r, group);
