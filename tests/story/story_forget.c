@@ -98,6 +98,21 @@ static void one_that_lives_comes_back(void **state)
 	cluster_free(&c);
 }
 
+/* kithd forgets a replaced host of a ticket, which may only have been cut off. */
+static void one_that_all_forgot_behind_a_cut_comes_back(void **)
+{
+	struct cluster *c = story_joined(GONE + 1, 16602);
+
+	cluster_cut_off(c, GONE);
+	cluster_run(c, 720 * S);
+	for (uint32_t i = 0; i < GONE; i++)
+		assert_int_equal(cluster_forget(c, i, GONE), 0);
+	cluster_reconnect(c, GONE);
+	cluster_wait_all_see_all(c, 300 * S);
+	cluster_wait_equal_roots(c, 60 * S);
+	cluster_free(&c);
+}
+
 static void the_living_are_not_forgotten(void **state)
 {
 	struct cluster *c = story_joined(5, 1720);
@@ -202,6 +217,7 @@ int main(void)
 		cmocka_unit_test(a_forgotten_member_stays_away),
 		cmocka_unit_test(a_missed_last_service_does_not_keep_the_digests_apart),
 		cmocka_unit_test(one_that_lives_comes_back),
+		cmocka_unit_test(one_that_all_forgot_behind_a_cut_comes_back),
 		cmocka_unit_test(the_living_are_not_forgotten),
 		cmocka_unit_test(in_the_end_all_have_forgotten),
 		cmocka_unit_test(a_newcomer_misses_nothing),

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* When an announced stop is a fault, as the status and kith why report it. */
+/* When an announced stop is a fault, as the status and kith why report it, and when a ticket's
+ * failed host is forgotten. */
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -87,6 +88,67 @@ static void a_stop_is_excused_by_a_drain_of_the_host_or_of_all_services(void **s
 	expect_overdue(false);
 }
 
+static const kith_us minute_us = 60 * KITH_SECOND;
+
+static void date_certificate(struct kith_member *m, struct kith_certificate *cert, int minutes_ago)
+{
+	*cert = (struct kith_certificate){
+		.serial = (uint64_t)(w.t.unix_ms - minutes_ago * INT64_C(60000))};
+	m->certificate = (struct kith_bytes){(const uint8_t *)cert, sizeof(*cert)};
+}
+
+static void offer_each(const struct kith_member *m, const char *const *names)
+{
+	for (; *names != NULL; names++)
+		fake_node_offer(w.node, m, *names, 5432);
+}
+
+static void a_younger_host_with_its_services_relieves_a_ticket_host(void **state)
+{
+	static const struct {
+		const char *name, *lost[3], *offered[3];
+		int failed_minutes, signed_minutes, alive_minutes; /* ago */
+		bool is_admitted, is_lasting, is_down, is_forgotten;
+	} rows[] = {
+		{"replaced", {"db"}, {"db"}, 12, 5, 5, .is_forgotten = true},
+		{"replaced in advance", {"db"}, {"db", "web"}, 12, 20, 20, .is_forgotten = true},
+		{"without services", {}, {}, 12, 5, 5, .is_forgotten = true},
+		{"failed just now", {"db"}, {"db"}, 9, 5, 5, .is_forgotten = false},
+		{"an old peer", {"db"}, {"db"}, 12, 100, 100, .is_forgotten = false},
+		{"a renewed peer", {"db"}, {"db"}, 12, 5, 100, .is_forgotten = false},
+		{"a restarted peer", {"db"}, {"db"}, 12, 100, 5, .is_forgotten = false},
+		{"one service is left", {"db", "web"}, {"db"}, 12, 5, 5, .is_forgotten = false},
+		{"another kind of host", {}, {"web"}, 12, 5, 5, .is_forgotten = false},
+		{"a dead replacement", {"db"}, {"db"}, 12, 5, 5, .is_down = true},
+		{"admitted", {"db"}, {"db"}, 12, 5, 5, .is_admitted = true},
+		{"declared lasting", {"db"}, {"db"}, 12, 5, 5, .is_lasting = true},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		struct kith_member *next = fake_node_add(
+			w.node, "db-2", rows[i].is_down ? KITH_STATUS_FAILED : KITH_STATUS_ALIVE,
+			w.t.now);
+		struct kith_member *old =
+			fake_node_add(w.node, "db-1", KITH_STATUS_FAILED, w.t.now);
+		struct kith_certificate cert;
+
+		w.node->has_authority = rows[i].is_admitted;
+		old->absence_mode =
+			rows[i].is_lasting ? KITH_ABSENCE_MODE_FAILURE : KITH_ABSENCE_MODE_AUTO;
+		old->since = w.t.now - rows[i].failed_minutes * minute_us;
+		next->since = w.t.now - rows[i].alive_minutes * minute_us;
+		date_certificate(next, &cert, rows[i].signed_minutes);
+		offer_each(old, rows[i].lost);
+		offer_each(next, rows[i].offered);
+		assert_int_equal(kith_directory_update(&w.directory), 0);
+		rpc_world_run(&w, 10 * KITH_SECOND);
+		if (w.node->count != (rows[i].is_forgotten ? 2U : 3U))
+			fail_msg("%s: %u members are listed", rows[i].name, w.node->count);
+		tear_down(state);
+		set_up(state);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -94,6 +156,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_shutdown_is_overdue_after_15_minutes),
 		TEST(a_stop_is_excused_by_a_drain_of_the_host_or_of_all_services),
+		TEST(a_younger_host_with_its_services_relieves_a_ticket_host),
 	};
 
 	return cmocka_run_group_tests_name("query/absence", tests, NULL, NULL);
