@@ -165,11 +165,6 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 		return KITH_CONFLICT_CONFIGURED;
 	if (known == NULL || claim == KITH_CLAIM_REMOVAL)
 		return KITH_CONFLICT_NONE;
-	/* An application cannot keep an id from the operator. But its session must be deregistered
-	 * first: a persistent copy would outlive the program, and keep its next run out. */
-	if (known->owner.is_app && r->access == KITH_ACCESS_FULL &&
-	    (known->origin != KITH_OFFER_SESSION || claim == KITH_CLAIM_SESSION))
-		return KITH_CONFLICT_NONE;
 	if (known->origin == KITH_OFFER_REGISTERED)
 		return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_PERSISTENT : KITH_CONFLICT_NONE;
 	if (kith_offer_awaits_client(known) && claim == KITH_CLAIM_SESSION &&

@@ -144,17 +144,55 @@ static void only_the_owner_and_the_operator_change_a_service(void **state)
 	DONE(ann, "kith.deregister", "{'id':'web'}");
 }
 
+static void the_operator_queues_behind_an_application(void **state)
+{
+	static const char lasting[] = "{'name':'db','session':true,'lasting':true}";
+
+	(void)state;
+	DONE(ann, "kith.register", lasting);
+	rpc_holds(ask(root, "kith.register", "{'name':'db','session':true}"), "'code':'refused'");
+	rpc_holds(ask(root, "kith.register", lasting), "gets the id when that program ends");
+	DONE(root, "kith.deregister", "{'id':'db','lasting':true}");
+	assert_ptr_equal(kith_offers_find(w.offers, "db")->session, ann);
+	rpc_holds(ask(root, "kith.register", lasting), "gets the id when that program ends");
+	kith_rpc_close(&ann, w.t);
+	assert_ptr_equal(kith_offers_find(w.offers, "db")->session, root);
+}
+
+static void the_operators_session_replaces_no_persistent_service(void **state)
+{
+	(void)state;
+	DONE(ann, "kith.register", "{'name':'db'}");
+	rpc_holds(ask(root, "kith.register", "{'name':'db','session':true,'lasting':true}"),
+		  "kith deregister db");
+	kith_rpc_close(&root, w.t);
+	assert_int_equal(kith_offers_find(w.offers, "db")->owner.uid, ANN);
+}
+
 static void the_operator_takes_an_id_without_its_state(void **state)
 {
 	(void)state;
-	DONE(ann, "kith.register", "{'name':'db','session':true,'checks':[{'kind':'ttl'}]}");
+	DONE(ann, "kith.register", "{'name':'db','checks':[{'kind':'ttl'}]}");
 	DONE(ann, "kith.check", "{'id':'db','health':'passing'}");
 	DONE(ann, "kith.maintenance", "{'id':'db','on':true}");
-	DONE(root, "kith.register", "{'name':'db','session':true,'checks':[{'kind':'ttl'}]}");
+	DONE(root, "kith.register", "{'name':'db','checks':[{'kind':'ttl'}]}");
 	DENIED(ann, "kith.deregister", "{'id':'db'}");
-	kith_rpc_close(&ann, w.t);
 	assert_false(kith_offers_find(w.offers, "db")->is_drained);
 	rpc_holds(ask(root, "kith.checks", "{}"), "'health':'critical'");
+}
+
+static void the_operator_deregisters_a_squatter(void **state)
+{
+	struct kith_rpc_conn *command = rpc_connect(&w, KITH_RPC_UNIX);
+
+	(void)state;
+	DONE(ann, "kith.register", "{'name':'db','session':true}");
+	rpc_holds(ask(root, "kith.register", "{'name':'db','session':true,'lasting':true}"),
+		  "gets the id when that program ends");
+	DONE(command, "kith.deregister", "{'id':'db'}");
+	DENIED(ann, "kith.register", "{'name':'db','session':true,'lasting':true}");
+	kith_rpc_close(&ann, w.t);
+	assert_ptr_equal(kith_offers_find(w.offers, "db")->session, root);
 }
 
 static void a_running_service_does_not_become_persistent(void **state)
@@ -376,7 +414,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(every_call_is_refused_unless_listed_here),
 		TEST(only_the_owner_and_the_operator_change_a_service),
+		TEST(the_operator_queues_behind_an_application),
+		TEST(the_operators_session_replaces_no_persistent_service),
 		TEST(the_operator_takes_an_id_without_its_state),
+		TEST(the_operator_deregisters_a_squatter),
 		TEST(a_running_service_does_not_become_persistent),
 		TEST(only_the_operator_overrides_or_times_a_drain),
 		TEST(an_application_stays_on_its_host),
