@@ -37,10 +37,15 @@ void kith_offers_set_boot_tags(struct kith_offers *o, struct kith_bytes tags)
 	o->revision++;
 }
 
+struct kith_bytes kith_offers_configured_tags(const struct kith_offers *o)
+{
+	return (struct kith_bytes){o->boot_tags.configured, o->boot_tags.configured_len};
+}
+
 /* Ended tags also leave the file, or an edit that is undone would bring them back. */
 void kith_offers_configure_tags(struct kith_offers *o, struct kith_bytes configured)
 {
-	const struct kith_bytes former = {o->boot_tags.configured, o->boot_tags.configured_len};
+	const struct kith_bytes former = kith_offers_configured_tags(o);
 
 	if (o->boot_tags.is_of_earlier_boot || !kith_bytes_equal(former, configured)) {
 		o->revision += o->boot_tags.is_set;
