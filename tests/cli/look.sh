@@ -247,6 +247,7 @@ check "what is new" tells "canary=yes is new"
 check "the undo of what was there" tells "To undo: kith tag set role=web a.b=1"
 check "the undo of what was not" tells "To undo: kith tag unset canary"
 check "and how long it holds" tells "until a reboot"
+check "a reply without kept is no promise" tells "not yet confirmed"
 check "kithd is asked" asked 'r["body"] == {"set": {"role": "it'"'"'s db", "canary": "yes", "a.b": "2"}}'
 run tag unset role canary
 check "tag unset is asked" asked 'r["body"] == {"unset": ["role", "canary"]}'

@@ -56,7 +56,7 @@ claim_exit "a heartbeat only warns" 0 "could not store"
 try run --service ran:21083 -- python3 "$top_srcdir/tests/support/listening.py" 21083 \
 	"$kith" --socket "$tmp/b.sock" wait 'service ran>=1' --for 20s
 claim_exit "kith run offers its service" 0
-for change in 'register new:84' 'tag set --persist k=v' 'check beat fail' 'drain web'; do
+for change in 'register new:84' 'tag set --persist k=v' 'tag set role=db' 'check beat fail' 'drain web'; do
 	for attempt in first repeated; do
 		# shellcheck disable=SC2086 # several words
 		try -q $change

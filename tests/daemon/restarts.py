@@ -50,7 +50,10 @@ def tags():
     restart(None, rack=1)
     has("the file of 1.7.0 opens", rack="1", row="1")
     a.kith("tag", "set", "--persist", "row=9")
-    a.kith("tag", "unset", "--persist", "row")
+    said = a.kith("tag", "unset", "--persist", "row").stderr
+    check("the end of an override names node.tag", "row=1, was 9" in said and "node.tag" in said, said)
+    said = a.kith("tag", "unset", "--persist", "row", code=None)
+    check("so does the refusal to remove that tag", said.returncode and "node.tag" in said.stderr, said)
     restart(signal.SIGTERM)
     has("a configured tag returns after its override", rack="1", row="1")
     a.kith("tag", "set", "role=web")

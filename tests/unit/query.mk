@@ -31,6 +31,7 @@ unit_tests += \
 	%D%/query/state/test_query_floor \
 	%D%/query/state/test_query_retries \
 	%D%/query/state/test_query_revoked \
+	%D%/query/state/test_query_tags \
 	%D%/query/front/rpc/test_query_rpc \
 	%D%/query/front/serf/test_query_serf \
 	%D%/query/calls/test_query_services \
@@ -67,6 +68,7 @@ tests_unit_query_state_test_query_metrics_LDADD = $(query_ldadd)
 tests_unit_query_front_serf_test_query_monitor_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_native_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_native_status_LDADD = $(query_ldadd)
+tests_unit_query_state_test_query_tags_LDADD = $(query_ldadd)
 tests_unit_query_state_test_query_floor_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_check_LDADD = $(query_ldadd)

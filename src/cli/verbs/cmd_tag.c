@@ -129,6 +129,8 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 			continue;
 		}
 		say_tag(c, tag.key, was, is);
+		if (!is_set && is != NULL)
+			kith_cli_say(c, "Only the override is gone: node.tag sets this tag too.");
 		if (was == NULL && is != NULL) {
 			kith_text_str(&unset_again, " ");
 			kith_text_shell(&unset_again, tag.key);
@@ -146,6 +148,8 @@ static void say(struct kith_cli *c, const struct kith_args *a, bool is_set,
 			     kith_clean(set, clean, sizeof(clean)));
 	if (*flag == '\0' && (*set != '\0' || *unset != '\0'))
 		kith_cli_say(c, "The change lasts until a reboot or an edit of node.tag; --persist keeps it.");
+	if (!kith_reply_bool(after->root, "kept", false))
+		kith_cli_say(c, "kithd has not yet confirmed that the tags are on disk; a crash may lose them.");
 }
 
 static enum kith_exit kith_cmd_tag(struct kith_cli *c, const struct kith_args *a)

@@ -97,7 +97,8 @@ void kith_wait_kept(struct kith_app *s, struct kith_rpc_time t, enum kith_rpc_ke
 			continue;
 		r->t = t;
 		r->wait.is_on_disk = is_on_disk;
-		r->is_unstored = r->wait.needs_disk && !is_on_disk;
+		r->wait.needs_disk |= !is_on_disk;
+		r->is_unstored = !is_on_disk;
 		r->wait.answer(r);
 	}
 }

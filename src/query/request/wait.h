@@ -32,8 +32,8 @@ struct kith_request *kith_wait_next(const struct kith_app *s, const struct kith_
  * kith_reply_end() adds the result to a native reply, as "kept". */
 void kith_wait_for_disk(struct kith_request *r, enum kith_rpc_keep what,
 			void (*answer)(struct kith_request *r));
-/* The same for a change that must work on a full or stalled disk too. It waits for at most a second,
- * and the reply does not report the result. */
+/* The same for a change that a slow disk must not delay. It waits for at most a second, and the reply
+ * reports only a write that has failed by then. */
 void kith_wait_for_disk_briefly(struct kith_request *r, enum kith_rpc_keep what,
 				void (*answer)(struct kith_request *r));
 /* For the daemon: everything of this kind up to this ticket of host.keep is on disk, or has failed. */

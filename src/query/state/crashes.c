@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TAG "kith-crashed"
 /* A supervisor usually restarts the program sooner, and the member's record then stays as it is. */
 #define QUIET_US (10 * KITH_SECOND)
 #define LIFE_US (86400 * KITH_SECOND)
@@ -56,7 +55,7 @@ static bool read_tag(const struct kith_member *m, service_name out)
 	struct kith_bytes key, value;
 
 	for (size_t at = 0; kith_tag_next(m->tags, &at, &key, &value);) {
-		if (!kith_bytes_are(key, TAG) || value.len == 0 ||
+		if (!kith_bytes_are(key, KITH_TAG_CRASHED) || value.len == 0 ||
 		    value.len > KITH_SERVICE_NAME_MAX || !kith_text_is_line(value.p, value.len))
 			continue;
 		memcpy(out, value.p, value.len);
@@ -79,7 +78,7 @@ static void update_tag(struct kith_app *s)
 	if (is_due ? s->crashes.is_tagged && strcmp(tagged, oldest->service) == 0
 		   : !s->crashes.is_tagged)
 		return;
-	if (kith_tags_set_transient(s, TAG, is_due ? oldest->service : NULL) == 0)
+	if (kith_tags_set_transient(s, KITH_TAG_CRASHED, is_due ? oldest->service : NULL) == 0)
 		s->crashes.is_tagged = is_due;
 }
 

@@ -5,15 +5,25 @@
 
 #include "query/state/state.h"
 
+/* The tag that query/state/crashes.h maintains. */
+#define KITH_TAG_CRASHED "kith-crashed"
+
+/* Starts as all zero. */
+struct kith_tags_result {
+	bool is_same;                      /* the tags were so already, and nothing was announced */
+	char refusal[KITH_TAGS_MAX + 128]; /* the message of KITH_ERIGHT */
+	const char *hint;
+};
+
 /* `set` is a map of text to text or nil, `unset` an array of texts or nil. Gives the node its new
  * tags, sorted by key, until the next boot. KITH_ETOOBIG (KITH_TAGS_MAX), KITH_EFULL (too many),
- * KITH_ENOMEM, KITH_EINVAL, KITH_ESTATE. If the tags are so already, sets *is_same and announces
- * nothing. */
-[[nodiscard]] int kith_tags_change(struct kith_app *s, struct kith_value set,
-				   struct kith_value unset, bool *is_same);
-/* Makes the same change to the persistent tags, too. After an error, neither has changed. */
+ * KITH_ENOMEM, KITH_EINVAL, KITH_ESTATE, or KITH_ERIGHT if kithd itself would undo the change. */
+[[nodiscard]] int kith_tags_change(struct kith_app *s, struct kith_value set, struct kith_value unset,
+				   struct kith_tags_result *result);
+/* Makes the same change to the persistent tags, too. After an error, neither has changed. A tag of
+ * node.tag cannot be unset: it loses its override, or without one the change is refused. */
 [[nodiscard]] int kith_tags_persist(struct kith_app *s, struct kith_value set, struct kith_value unset,
-				    bool *is_same);
+				    struct kith_tags_result *result);
 /* Sets one tag, or removes it if `value` is NULL, without storing the change. Errors are those of
  * kith_tags_change(). */
 [[nodiscard]] int kith_tags_set_transient(struct kith_app *s, const char *key, const char *value);

@@ -25,13 +25,27 @@ static void change_key(struct kith_request *r)
 	kith_serf_refuse(r, "cluster keys cannot be changed over RPC; see kith-admission(7)");
 }
 
+static void answer_tags(struct kith_request *r)
+{
+	if (r->is_unstored)
+		kith_serf_refuse(r,
+				 "the tags are changed, but kithd could not store them; free some "
+				 "space, and repeat the command");
+	else
+		kith_serf_done(r);
+}
+
 static void tags(struct kith_request *r)
 {
-	int rc = kith_tags_change(r->s, kith_value_get(r->args, "Tags"),
-				  kith_value_get(r->args, "DeleteTags"), &r->is_unchanged);
+	struct kith_tags_result result = {0};
+	const int rc = kith_tags_change(r->s, kith_value_get(r->args, "Tags"),
+					kith_value_get(r->args, "DeleteTags"), &result);
 
+	r->is_unchanged = result.is_same;
 	if (rc == 0)
-		kith_wait_for_disk_briefly(r, KITH_RPC_KEEP_SERVICES, kith_serf_done);
+		kith_wait_for_disk_briefly(r, KITH_RPC_KEEP_SERVICES, answer_tags);
+	else if (rc == KITH_ERIGHT)
+		kith_serf_refuse(r, result.refusal);
 	else if (rc == KITH_ETOOBIG || rc == KITH_EFULL)
 		kith_serf_refuse(r, "Encoded length of tags exceeds limit of 512 bytes");
 	else
