@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 from incidents import CONF, entries, failure, problems, request
-from lab import KITH, check, run, scene, wait_for
+from lab import KITH, PORT, check, run, scene, wait_for
 
 
 def ping(host, target):
@@ -57,5 +57,28 @@ def cut(lab):
     check("and the reload ended the cut", ping(peer, host)["tcp"]["result"] == "answered")
 
 
+def cut_without_capabilities(lab):
+    """The unit gives kithd no capability. Its peers take an accepted connection for a stalled daemon."""
+    host, peer = lab.hosts
+
+    def accepted(families):
+        return "".join(family for family in families if peer.spawn(
+            "python3", "-c", f"import socket; socket.create_connection({host.address(family), PORT}, 1)",
+            stderr=subprocess.DEVNULL).wait() == 0)
+
+    host.stop()
+    host.wrapper = ["setpriv", "--bounding-set", "-all", "--inh-caps", "-all"]
+    host.start("-o", "network.listen=kith0")
+    wait_for(lambda: accepted("46") == "46", 30, "kithd listens in both families")
+    host.kith("chaos", "cut")
+    check("during a cut, the kernel accepts no connection", accepted("46") == "")
+    host.move()
+    wait_for(lambda: f"{host.address('4')}:{PORT}" in host.run("ss", "-ltn"), 30, "kithd follows a move")
+    check("nor does it at a new address", accepted("4") == "")
+    host.kith("chaos", "off")
+    wait_for(lambda: accepted("46") == "46", 30, "after the cut, it accepts again")
+
+
 run(scene([delay, cut], hosts=2, families="4", conf=CONF),
-    scene([stop_during_delay], hosts=2, families="4", conf=CONF))
+    scene([stop_during_delay], hosts=2, families="4", conf=CONF),
+    scene([cut_without_capabilities], hosts=2, conf=CONF))

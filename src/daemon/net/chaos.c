@@ -5,6 +5,7 @@
 #include "host/clock.h"
 
 #include <linux/filter.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -134,19 +135,34 @@ int kith_chaos_admit(struct kith_chaos *c, struct kith_chaos_pause *pause, ev_io
 	return 0;
 }
 
-/* A socket filter keeps the kernel from accepting connections during a cut. If the kernel refuses
- * the filter, the cut still holds, but peers diagnose a stalled daemon instead of a silent host. */
-static void filter_listeners(const struct kith_chaos *c, int option)
+/* Keeps the kernel from accepting connections, or peers would diagnose a stalled daemon instead of
+ * a silent host. Newer kernels allow a filter only with CAP_NET_ADMIN. The minimum of hops needs no
+ * capability, but admits a neighbour that sends with the highest hop limit. */
+static void block(int listener, bool is_blocked)
 {
 	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+	const int hops_min = is_blocked ? UINT8_MAX : 0;
 	struct sock_fprog program;
 
 	memset(&program, 0, sizeof(program));
 	program.len = 1;
 	program.filter = &drop;
+	(void)setsockopt(listener, SOL_SOCKET, is_blocked ? SO_ATTACH_FILTER : SO_DETACH_FILTER,
+			 &program, sizeof(program));
+	(void)kith_socket_set(listener, IPPROTO_IP, IP_MINTTL, hops_min);
+	(void)kith_socket_set(listener, IPPROTO_IPV6, IPV6_MINHOPCOUNT, hops_min);
+}
+
+void kith_chaos_add_listener(const struct kith_chaos *c, int fd)
+{
+	if (kith_chaos_is_cut(c))
+		block(fd, true);
+}
+
+static void block_listeners(const struct kith_chaos *c, bool is_blocked)
+{
 	for (size_t i = 0; kith_chaos_is_cut(c) && i < c->listens->count; i++)
-		(void)setsockopt(c->listens->all[i].tcp, SOL_SOCKET, option, &program,
-				 sizeof(program));
+		block(c->listens->all[i].tcp, is_blocked);
 }
 
 void kith_chaos_start(struct kith_chaos *c)
@@ -155,14 +171,14 @@ void kith_chaos_start(struct kith_chaos *c)
 	kith_list_init(&c->queue);
 	ev_init(&c->timer, on_due);
 	c->timer.data = c;
-	filter_listeners(c, SO_ATTACH_FILTER);
+	block_listeners(c, true);
 	c->host->chaos = c;
 }
 
 void kith_chaos_stop(struct kith_chaos *c)
 {
 	c->host->chaos = NULL;
-	filter_listeners(c, SO_DETACH_FILTER);
+	block_listeners(c, false);
 	release(c, KITH_NEVER);
 	ev_timer_stop(c->host->loop, &c->timer);
 }

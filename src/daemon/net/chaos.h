@@ -50,6 +50,8 @@ void kith_chaos_stop(struct kith_chaos *c);
 
 /* The hooks accept a NULL `c`. */
 bool kith_chaos_is_cut(const struct kith_chaos *c);
+/* Extends a cut to a TCP listener that has opened since its start. */
+void kith_chaos_add_listener(const struct kith_chaos *c, int fd);
 /* Returns true if the fault has dropped or queued the datagram. */
 bool kith_chaos_takes(struct kith_chaos *c, enum kith_chaos_way way, const struct kith_addr *peer,
 		      const uint8_t *p, size_t len);

@@ -122,6 +122,7 @@ static bool watch_slot(void *ctx, size_t i, bool is_open)
 		return true;
 	}
 	watch_datagrams(t, &t->datagrams[i], l->udp);
+	kith_chaos_add_listener(t->host->chaos, l->tcp);
 	kith_accept_start(&t->listeners[i], t->host, l->tcp, on_accepted, t);
 	t->listeners[i].is_ready = may_accept;
 	return true;
