@@ -88,20 +88,29 @@ static bool sets(const struct kith_args *a, const char *key)
 	return false;
 }
 
+static uint16_t port_of(struct kith_dev *v, const struct kith_args *args, const char *key,
+			enum kith_dev_port which)
+{
+	return sets(args, key) ? 0 : kith_dev_ports_choose(&v->ports, which);
+}
+
 /* Ours first: what the caller says replaces it. */
 static void set_overrides(struct kith_dev *v, const struct kith_args *args)
 {
 	size_t count = 0;
 
-	snprintf(v->texts[count++], sizeof *v->texts, "network.listen=127.0.0.1:0");
+	snprintf(v->texts[count++], sizeof *v->texts, "network.listen=127.0.0.1:%u",
+		 port_of(v, args, "network.listen=", KITH_DEV_GOSSIP));
 	snprintf(v->texts[count++], sizeof *v->texts, "log.format=text");
 	snprintf(v->texts[count++], sizeof *v->texts, "control.socket=%s/kithd.sock", v->dir);
 	if (v->has_token)
 		snprintf(v->texts[count++], sizeof *v->texts, "http.token-file=%s/token", v->dir);
 	if (kith_dns_is_built())
-		snprintf(v->texts[count++], sizeof *v->texts, "dns.listen=127.0.0.1:0");
+		snprintf(v->texts[count++], sizeof *v->texts, "dns.listen=127.0.0.1:%u",
+			 port_of(v, args, "dns.listen=", KITH_DEV_DNS));
 	if (kith_httpd_is_built())
-		snprintf(v->texts[count++], sizeof *v->texts, "http.listen=127.0.0.1:0");
+		snprintf(v->texts[count++], sizeof *v->texts, "http.listen=127.0.0.1:%u",
+			 port_of(v, args, "http.listen=", KITH_DEV_HTTP));
 	v->args.override_count = 0;
 	for (size_t i = 0; i < count; i++) {
 		char key[64];
@@ -146,12 +155,20 @@ int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args, struct ki
 		code = make_token(v, r);
 	if (code != 0)
 		return code;
+	if (args->state != NULL)
+		kith_dev_ports_read(&v->ports, args->state);
 	set_overrides(v, args);
 	if (args->state == NULL)
 		v->args.state = v->dir;
 	if (args->state == NULL && !sets(args, "cluster.join-file="))
 		return found(v, r);
 	return 0;
+}
+
+void kith_dev_keep_ports(const struct kith_dev *v, const struct kith_daemon *d)
+{
+	if (v->args.state != v->dir)
+		kith_dev_ports_store(&v->ports, d);
 }
 
 /* KITH_VIA outranks KITH_SOCKET, and would send the commands to a real host. */

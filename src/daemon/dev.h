@@ -9,6 +9,7 @@
 
 #include "daemon/config/args.h"
 #include "daemon/daemon.h"
+#include "daemon/dev_ports.h"
 
 struct kith_dev {
 	char dir[256];        /* made by us, to be removed; "" = none */
@@ -16,6 +17,7 @@ struct kith_dev {
 	char texts[6][512];   /* of the overrides */
 	bool has_token;       /* in the file "token", for changes over HTTP */
 	struct kith_args args; /* the caller's with ours before them */
+	struct kith_dev_ports ports;
 	const struct kith_daemon *daemon;
 	ev_prepare turn; /* runs until the greeting */
 };
@@ -23,6 +25,8 @@ struct kith_dev {
 /* Makes the directory and what lies in it. 0, or an exit code with sentences in r. */
 [[nodiscard]] int kith_dev_prepare(struct kith_dev *v, const struct kith_args *args,
 				   struct kith_report *r);
+/* Stores the ports, if the member has a state directory of the caller. */
+void kith_dev_keep_ports(const struct kith_dev *v, const struct kith_daemon *d);
 /* Prints what to try next, once the node has stored its epoch: those commands fail until then. */
 void kith_dev_greet(struct kith_dev *v, const struct kith_daemon *d);
 /* Removes the directory. */

@@ -27,8 +27,10 @@ static int run(const struct kith_args *args, struct kith_dev *dev, struct kith_r
 	}
 	code = kith_daemon_start(d, args, r);
 	if (code == 0 && args->mode == KITH_MODE_RUN) {
-		if (dev != NULL)
+		if (dev != NULL) {
+			kith_dev_keep_ports(dev, d);
 			kith_dev_greet(dev, d);
+		}
 		ev_run(d->host.loop, 0);
 		code = d->exit_code;
 	}

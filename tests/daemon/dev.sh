@@ -65,6 +65,44 @@ stop one TERM
 check "it ends with 0" test "$ended" -eq 0
 stop two TERM
 
+# ---- a state directory
+
+resume() { # NAME OPTION...
+	name=$1
+	shift
+	launch_as "$name" "$kithd" --dev --state "$tmp/$name" --socket "$tmp/$name.sock" "$@" \
+		>"$tmp/$name.out" 2>"$tmp/$name.log"
+	until_true grep -q production "$tmp/$name.out"
+}
+ports() { grep -Eo '(127\.0\.0\.1:|-p )[0-9]+' "$tmp/$1.out" | xargs; }
+gossip() { ports "$1" | cut -d' ' -f1; }
+meet() { ask b -q register "$1" && ask a wait "service $1>=1" --for 30s; }
+cluster a b
+resume a
+resume b -o "cluster.seed=$(gossip a)"
+check "members with state directories meet" until_true meet first
+before="$(ports a) $(ports b)"
+stop b
+stop a
+resume a
+resume b
+check "they keep all their ports" test "$(ports a) $(ports b)" = "$before"
+check "and meet again without a seed" until_true meet second
+taken=$(gossip b)
+stop b
+launch_as thief "$kithd" --dev -o "network.listen=$taken" >"$tmp/thief.out" 2>"$tmp/thief.log"
+until_true grep -q production "$tmp/thief.out"
+resume b
+check "a member whose port is taken warns" logged b "listen.not-kept .*old=${taken#*:}"
+check "and meets the other from a new port" until_true meet third
+before=$(ports b)
+stop thief
+stop b
+resume b
+check "which it keeps" test "$(ports b)" = "$before"
+stop b
+stop a
+
 # root's default configuration is the machine's, which a test must not touch.
 mkdir -p "$tmp/open/.config/kith"
 echo 'no setting' >"$tmp/open/.config/kith/kith.conf"

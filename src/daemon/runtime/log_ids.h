@@ -26,6 +26,7 @@
 	  "the system has no IPv6 (or no IPv4); only the other one is served") \
 	X(LISTEN_EARLY, "listen.early", WARN, \
 	  "this host does not have the address yet; kithd serves it once it appears") \
+	X(DEV_PORTS, "listen.not-kept", WARN, "a member of --dev cannot keep a port over a restart") \
 	X(SEED_JOINED, "seed.joined", INFO, "joined through a seed") \
 	X(SEED_FAILED, "seed.failed", WARN, "cannot join through a seed; kithd will retry") \
 	X(SEED_SKIPPED, "seed.skipped", WARN, "too many seeds; some are skipped") \
