@@ -152,6 +152,35 @@ static void only_an_undeclared_host_of_a_ticket_is_soon_forgotten(void **state)
 	cluster_free(&c);
 }
 
+static void an_established_host_of_a_ticket_stays_listed(void **)
+{
+	enum { LONG_RUNNING = 1, RESTARTED, RENEWED_AND_RESTARTED, STOPPED, COUNT };
+	struct cluster *c = story_new(COUNT, 16601);
+	const uint32_t ticket = cluster_ticket_add(c, "ticket", "*");
+
+	for (uint32_t i = 1; i < COUNT; i++)
+		cluster_admit(c, i, ticket);
+	cluster_start(c, LONG_RUNNING);
+	cluster_run(c, 17 * 3600 * S);
+	for (uint32_t i = 0; i < COUNT; i++)
+		if (i != LONG_RUNNING)
+			cluster_start(c, i);
+	for (uint32_t i = 1; i < COUNT; i++)
+		cluster_join(c, i, 0);
+	cluster_wait_all_see_all(c, 30 * S);
+	cluster_renew(c, LONG_RUNNING, 86400);
+	cluster_renew(c, RENEWED_AND_RESTARTED, 86400);
+	assert_int_equal(cluster_announce_restart(c, STOPPED, 30), 0);
+	cluster_run(c, 10 * S);
+	power_off(c, 1, COUNT);
+	cluster_run(c, 720 * S);
+	assert_int_equal(cluster_status(c, 0, LONG_RUNNING), KITH_STATUS_FAILED);
+	assert_int_equal(cluster_status(c, 0, RESTARTED), KITH_STATUS_FAILED);
+	assert_int_equal(cluster_status(c, 0, RENEWED_AND_RESTARTED), CLUSTER_UNKNOWN);
+	assert_int_equal(cluster_status(c, 0, STOPPED), CLUSTER_UNKNOWN);
+	cluster_free(&c);
+}
+
 static void only_a_change_signs_a_record(void **state)
 {
 	struct cluster *c = story_joined(2, 14307);
@@ -262,6 +291,7 @@ int main(void)
 		cmocka_unit_test(a_sleeper_does_not_quarantine_its_only_server),
 		cmocka_unit_test(a_sleeper_fails_as_fast_as_a_server),
 		cmocka_unit_test(only_an_undeclared_host_of_a_ticket_is_soon_forgotten),
+		cmocka_unit_test(an_established_host_of_a_ticket_stays_listed),
 		cmocka_unit_test(only_a_change_signs_a_record),
 		cmocka_unit_test(a_drain_and_its_end_reach_all_members),
 		cmocka_unit_test(a_drain_outlasts_a_shutdown_and_a_peers_restart),

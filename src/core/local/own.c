@@ -41,13 +41,7 @@ int kith_own_init_identity(struct kith_node *n, const struct kith_config *c)
 
 void kith_own_note_certificate(struct kith_node *n)
 {
-	struct kith_member_body *body = &n->own->body;
-
-	kith_replace_claim(n, n->own->certificate, &body->claim);
-	body->flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL;
-	if (kith_trust_is_by_ticket(n, &n->own->certificate->c) &&
-	    kith_member_body_absence(body) == KITH_ABSENCE_MODE_AUTO)
-		body->flags |= KITH_MEMBER_EPHEMERAL;
+	kith_replace_claim(n, n->own->certificate, &n->own->body.claim);
 }
 
 int kith_own_init(struct kith_node *n, const struct kith_config *c)
@@ -189,6 +183,27 @@ static uint32_t record_end(const struct kith_node *n)
 	return c->not_after < usual && !kith_trust_is_over(n, c) ? c->not_after : usual;
 }
 
+/* A restart resets the uptime, and a renewal the age of the certificate, so either one counts. */
+static bool is_established(const struct kith_node *n)
+{
+	const struct kith_own *own = n->own;
+
+	return (own->peer != NULL && n->now - own->started_at >= KITH_ESTABLISHED) ||
+	       kith_wall_unix_ms(n) - KITH_ESTABLISHED / KITH_MS >= (int64_t)own->certificate->c.serial;
+}
+
+/* Peers soon forget a ticket's host that is young, or that announces its stop. */
+static void mark_ephemeral(struct kith_node *n)
+{
+	struct kith_member_body *body = &n->own->body;
+
+	body->flags &= (uint8_t)~KITH_MEMBER_EPHEMERAL;
+	if (kith_trust_is_by_ticket(n, &n->own->certificate->c) &&
+	    kith_member_body_absence(body) == KITH_ABSENCE_MODE_AUTO &&
+	    (body->state != KITH_MEMBER_ALIVE || !is_established(n)))
+		body->flags |= KITH_MEMBER_EPHEMERAL;
+}
+
 void kith_own_sign(struct kith_node *n, enum kith_own_cause cause)
 {
 	struct kith_own *own = n->own;
@@ -212,6 +227,7 @@ void kith_own_sign(struct kith_node *n, enum kith_own_cause cause)
 	if (is_changing_epoch(own) && own->body.state == KITH_MEMBER_ALIVE)
 		return;
 	kith_rotate_old(n);
+	mark_ephemeral(n);
 	r = kith_member_body_write(&own->body, body, &body_len);
 	KITH_ASSERT(r == 0);
 	record = sign(n, &h, (struct kith_bytes){body, body_len});

@@ -13,7 +13,6 @@ int kith_node_set_absence(struct kith_node *n, kith_us now, enum kith_absence_mo
 	if (mode == kith_member_body_absence(&n->own->body))
 		return 0;
 	kith_member_body_set_absence(&n->own->body, mode);
-	kith_own_note_certificate(n); /* it decides whether peers soon forget this member */
 	kith_own_sign(n, KITH_OWN_TAGS);
 	return 0;
 }

@@ -364,6 +364,8 @@ enum { KITH_HELPERS_ROUND = 2 * KITH_HELPERS_MAX + 2 };
 #define KITH_SERVICE_SETBACK (30 * KITH_SECOND)
 #define KITH_SERVICE_SETBACK_MAX (120 * KITH_SECOND)
 #define KITH_EPHEMERAL_LISTED (600 * KITH_SECOND) /* after it failed or left */
+/* From this age on, a ticket's host is no longer ephemeral. Its first daily record comes later. */
+#define KITH_ESTABLISHED (KITH_REFRESH * 2 / 3)
 /* Who rested on a retired authority that has an heir may rest on that one, by words that were told before
  * but come after: they have so long, and more while we know that we lack something. */
 #define KITH_HEIR_WAIT (5 * KITH_SECOND)
