@@ -11,6 +11,8 @@
 #include <kith/types.h>
 
 #define KITH_CHECKED_TAGS_KEY "kith-checked-tags"
+/* Its value is the time for which these tags outlast an announced stop of their host's kithd. */
+#define KITH_ROLE_GRACE_KEY "kith-role-grace-ms"
 
 /* Walks the value of that pair: *at = 0 to start. Returns false at the end. *tag borrows from the
  * list, and is never empty. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "wire/roles.h"
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/checked_tags.h"
 #include "wire/mp.h"
@@ -13,21 +14,35 @@ struct roles {
 	unsigned count;
 };
 
-static struct roles roles_of(const struct kith_service_body *body)
+static struct kith_bytes value_of(const struct kith_service_body *body, const char *wanted)
 {
-	struct roles roles = {};
-	struct kith_bytes key, list;
+	struct kith_bytes key, value;
 
 	for (size_t at = 0;
-	     body->meta.len > 0 && kith_tags_next(body->meta, &at, &key, &list) == 1;) {
-		if (!kith_bytes_are(key, KITH_CHECKED_TAGS_KEY))
-			continue;
-		for (size_t i = 0; roles.count < ROLES_MAX &&
-				   kith_checked_tag_next(list, &i, &roles.all[roles.count]);)
-			roles.count++;
-		break;
-	}
+	     body->meta.len > 0 && kith_tags_next(body->meta, &at, &key, &value) == 1;)
+		if (kith_bytes_are(key, wanted))
+			return value;
+	return kith_bytes_of("");
+}
+
+static struct roles roles_of(const struct kith_service_body *body)
+{
+	const struct kith_bytes list = value_of(body, KITH_CHECKED_TAGS_KEY);
+	struct roles roles = {};
+
+	for (size_t at = 0;
+	     roles.count < ROLES_MAX && kith_checked_tag_next(list, &at, &roles.all[roles.count]);)
+		roles.count++;
 	return roles;
+}
+
+kith_us kith_roles_grace_us(const struct kith_service_body *body)
+{
+	uint64_t ms;
+
+	return kith_decimal_parse(value_of(body, KITH_ROLE_GRACE_KEY), UINT32_MAX, &ms)
+		       ? (kith_us)ms * KITH_MS
+		       : KITH_NEVER;
 }
 
 static bool has_tag(const struct kith_service_body *body, struct kith_bytes wanted)

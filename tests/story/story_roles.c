@@ -12,7 +12,8 @@ enum { SEED, OBSERVER, OWNER, HOSTS = 5 };
 
 /* These are msgpack. */
 static const char with_role[] = "\x92\xa7primary\xa2v2", without_role[] = "\x91\xa2v2";
-static const char role_list[] = "\x81\xb1kith-checked-tags\xa7primary";
+static const char role_list[] = "\x82\xb1kith-checked-tags\xa7primary\xb2kith-role-grace-ms\xa4"
+				"6000";
 
 /* A long service needs fragments. */
 static void put_db(struct cluster *c, bool is_primary, bool is_long)
@@ -211,6 +212,63 @@ static void a_role_that_nothing_confirms_counts_after_ten_periods(void **)
 	cluster_free(&c);
 }
 
+static bool lacks_role(struct cluster *c, void *)
+{
+	return !shows_role(c, OBSERVER);
+}
+
+static struct cluster *with_stopped_primary(void)
+{
+	struct cluster *c = story_joined(HOSTS, 1);
+
+	put_db(c, true, false);
+	cluster_wait_equal_roots(c, 5 * S);
+	assert_int_equal(cluster_announce_restart(c, OWNER, 30), 0);
+	cluster_run(c, 1 * S);
+	cluster_crash(c, OWNER);
+	return c;
+}
+
+static void start_primary(struct cluster *c)
+{
+	cluster_start(c, OWNER);
+	put_db(c, true, false);
+	cluster_join(c, OWNER, SEED);
+}
+
+static void a_role_ends_after_the_grace_of_a_stop(void **)
+{
+	struct cluster *c = with_stopped_primary();
+
+	assert_false(cluster_try_wait(c, 4900 * MS, lacks_role, NULL));
+	cluster_wait(c, 600 * MS, lacks_role, NULL, "the end of the role");
+	assert_false(cluster_try_wait(c, 15 * S, has_role, NULL));
+	start_primary(c);
+	cluster_wait(c, 2 * S, has_role, NULL, "the role");
+	cluster_free(&c);
+}
+
+static void a_role_outlasts_a_short_restart(void **)
+{
+	struct cluster *c = with_stopped_primary();
+
+	start_primary(c);
+	assert_false(cluster_try_wait(c, 30 * S, lacks_role, NULL));
+	cluster_free(&c);
+}
+
+static void a_restarted_observer_ends_the_role_too(void **)
+{
+	struct cluster *c = with_stopped_primary();
+
+	cluster_run(c, 10 * S);
+	cluster_crash(c, OBSERVER);
+	cluster_start(c, OBSERVER);
+	cluster_run(c, 10 * MS);
+	assert_false(shows_role(c, OBSERVER));
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -221,6 +279,9 @@ int main(void)
 		cmocka_unit_test(equal_digests_spare_the_role),
 		cmocka_unit_test(records_from_another_member_confirm_no_role),
 		cmocka_unit_test(a_role_that_nothing_confirms_counts_after_ten_periods),
+		cmocka_unit_test(a_role_ends_after_the_grace_of_a_stop),
+		cmocka_unit_test(a_role_outlasts_a_short_restart),
+		cmocka_unit_test(a_restarted_observer_ends_the_role_too),
 	};
 
 	return story_run(tests);

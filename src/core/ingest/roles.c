@@ -11,6 +11,7 @@
 #include "core/transport/packet.h"
 #include "core/trust/self.h"
 #include "wire/record_id.h"
+#include "wire/roles.h"
 
 enum {
 	WITHHELD_PERIODS = 10,
@@ -37,6 +38,14 @@ void kith_roles_on_return(struct kith_node *n, struct kith_peer *p)
 		p->ledger->roles.returned_at = n->now;
 		kith_timer_set(n, &p->ledger->roles.timer, n->now);
 	}
+}
+
+void kith_roles_on_restart(struct kith_node *n, struct kith_peer *p)
+{
+	if (p->is_self || p->ledger == NULL || kith_catalogue_of(n, p) == NULL)
+		return;
+	p->ledger->roles.returned_at = n->now;
+	kith_timer_set(n, &p->ledger->roles.timer, n->now);
 }
 
 /* Neither a digest nor a sync covers the services of an earlier epoch. */
@@ -86,9 +95,30 @@ static void fetch_withheld(struct kith_node *n, struct kith_peer *p,
 	kith_packet_send(n, &pk);
 }
 
-void kith_roles_on_timer(struct kith_node *n, void *owner)
+static void end_roles_after_grace(struct kith_node *n, struct kith_peer *p)
 {
-	struct kith_peer *p = owner;
+	const struct kith_service_entries *os = kith_catalogue_of(n, p);
+	kith_us next = KITH_NEVER;
+
+	for (uint32_t i = 0; i < os->count; i++) {
+		if (!has_role(&os->table[i]))
+			continue;
+
+		const struct kith_service_body body =
+			kith_service_body_of(kith_offer_listed(&os->table[i]));
+		const kith_us end = kith_us_add(p->since, kith_roles_grace_us(&body));
+
+		if (end <= n->now)
+			kith_catalogue_withhold_roles(n, p, &os->table[i], true);
+		else
+			next = kith_us_min(next, end);
+	}
+	if (next != KITH_NEVER)
+		kith_timer_set(n, &p->ledger->roles.timer, next);
+}
+
+static void await_services(struct kith_node *n, struct kith_peer *p)
+{
 	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 	const kith_us waited_us = n->now - p->ledger->roles.returned_at;
 	const kith_us left_us = WITHHELD_PERIODS * n->timing.period - waited_us;
@@ -108,4 +138,14 @@ void kith_roles_on_timer(struct kith_node *n, void *owner)
 	kith_timer_set(
 		n, &p->ledger->roles.timer,
 		n->now + kith_us_min(left_us, kith_us_max(kith_rtt_timeout(n, p), waited_us / 2)));
+}
+
+void kith_roles_on_timer(struct kith_node *n, void *owner)
+{
+	struct kith_peer *p = owner;
+
+	if (p->status == KITH_STATUS_RESTARTING)
+		end_roles_after_grace(n, p);
+	else
+		await_services(n, p);
 }
