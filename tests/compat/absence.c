@@ -58,6 +58,63 @@ static void the_drain(void **state)
 	assert_memory_equal(bytes, wanted, len);
 }
 
+static size_t write_and_read(const struct kith_member_body *body, uint8_t bytes[KITH_RECORD_MAX],
+			     struct kith_member_body *read)
+{
+	size_t len = KITH_RECORD_MAX;
+
+	assert_int_equal(kith_member_body_write(body, bytes, &len), 0);
+	assert_int_equal(kith_member_body_read((struct kith_bytes){bytes, len}, read), 0);
+	return len;
+}
+
+/* Release 2.0.0 reads an empty list of hubs, and skips the rest. */
+static void the_end_and_the_reason_of_a_drain(void **)
+{
+	static const char tail[] = "\0\0\0\0\0\0\0\0\0\0\0\x04\x03\x02\x01\x04"
+				   "disk";
+	enum { TAIL_AT = 45 + 8 + 16 + 16, TAIL_LEN = sizeof(tail) - 1 };
+	struct kith_member_body read, body = {.state = KITH_MEMBER_ALIVE,
+					      .profile = KITH_MEMBER_DRAINED,
+					      .claim = {.has_issuer = true, .has_digest = true},
+					      .drained_until_s = 0x01020304,
+					      .drain_reason = {(const uint8_t *)"disk", 4}};
+	uint8_t bytes[KITH_RECORD_MAX];
+
+	assert_int_equal(write_and_read(&body, bytes, &read), TAIL_AT + TAIL_LEN);
+	assert_memory_equal(bytes + TAIL_AT, tail, TAIL_LEN);
+	assert_int_equal(read.drained_until_s, 0x01020304);
+	assert_int_equal(read.drain_reason.len, 4);
+	body.drain_reason.p = (const uint8_t *)"di\nk";
+	write_and_read(&body, bytes, &read);
+	assert_int_equal(read.drained_until_s, 0x01020304);
+	assert_int_equal(read.drain_reason.len, 0);
+}
+
+static void a_drain_never_makes_a_record_too_large(void **)
+{
+	static const uint8_t hubs[300];
+	uint8_t bytes[KITH_RECORD_MAX], tags[KITH_TAGS_MAX] = {0x81, 0xA0, 0xDA};
+	struct kith_member_body read, body = {.state = KITH_MEMBER_ALIVE,
+					      .profile = KITH_MEMBER_DRAINED,
+					      .addr_count = KITH_ADDRS_MAX,
+					      .claim = {.has_issuer = true, .has_digest = true},
+					      .hubs = {hubs, sizeof(hubs)},
+					      .drained_until_s = 1,
+					      .drain_reason = {(const uint8_t *)"disk", 4}};
+
+	for (int i = 0; i < KITH_ADDRS_MAX; i++)
+		body.addrs[i] = (struct kith_addr){.family = 6, .port = 1};
+	memset(tags + 5, 'x', sizeof(tags) - 5);
+	for (size_t len = 5; len <= KITH_TAGS_MAX; len++) {
+		tags[3] = (uint8_t)((len - 5) >> 8);
+		tags[4] = (uint8_t)(len - 5);
+		body.tags = (struct kith_bytes){tags, len};
+		assert_in_range(write_and_read(&body, bytes, &read), 1, KITH_MEMBER_BODY_MAX);
+		assert_int_equal(read.drained_until_s, len <= KITH_TAGS_MAX - 7);
+	}
+}
+
 static void the_metered_mark(void **state)
 {
 	static struct kith_idfile ticket = {.cluster = "vectors",
@@ -117,6 +174,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_member_record),
 		cmocka_unit_test(the_drain),
+		cmocka_unit_test(the_end_and_the_reason_of_a_drain),
+		cmocka_unit_test(a_drain_never_makes_a_record_too_large),
 		cmocka_unit_test(the_metered_mark),
 		cmocka_unit_test(the_files),
 	};

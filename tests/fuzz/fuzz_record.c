@@ -62,7 +62,10 @@ static void try_member(struct kith_bytes body)
 	try_tags(m.tags);
 	first_len = write_member(&m, first);
 	KITH_ASSERT(first_len <= body.len);
-	KITH_ASSERT(first_len < body.len || memcmp(first, body.p, first_len) == 0);
+	is_inside(m.drain_reason.len > 0 ? m.drain_reason : body, body);
+	/* The reader drops unknown bits of the flags before the hubs and the drain. */
+	if (m.hubs.len == 0 && !kith_member_body_describes_drain(&m))
+		KITH_ASSERT(first_len < body.len || memcmp(first, body.p, first_len) == 0);
 	rc = kith_member_body_read((struct kith_bytes){first, first_len}, &again);
 	KITH_ASSERT(rc == 0);
 	second_len = write_member(&again, second);
