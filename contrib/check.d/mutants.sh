@@ -120,6 +120,8 @@ plant "reported refusals count without a local refusal" src/core/detector/timeou
 	's/ \&\& c->own_refused)$/)/'
 plant "any authority may replace a certificate" src/core/trust/replace.c \
 	's/if (!claim->has_issuer)$/if (claim->has_issuer)/'
+plant "the end of a drain lacks the digest before it" src/core/trust/replace.c \
+	's/kith_member_body_describes_drain(&n->own->body)/false/'
 plant "verdict digests are not compared" src/core/detector/verdicts.c \
 	's/if (digest == local || /if (digest == local || local == 0 || /'
 . "$top_srcdir/contrib/check.d/mutants.mesh"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The agent's accessors, tags and services. */
 #include "agent/agent.h"
+#include "directory/meta.h"
 #include "host/clock.h"
 #include <stdlib.h>
 #include <string.h>
@@ -32,10 +33,15 @@ int kith_agent_set_tags(struct kith_agent *a, const char *const *tags)
 	return error != 0 ? error : kith_node_tags(a->node, kith_clock_now(), encoded);
 }
 
-/* Omits kith-socket, which a program may have copied from a record. */
+static bool is_stated(const char *pair)
+{
+	return kith_meta_key_is((struct kith_bytes){(const uint8_t *)pair, strcspn(pair, "=")},
+				KITH_META_STATED);
+}
+
+/* Omits the owner's own statements, which a program may have copied from a record. */
 static int encode_meta(const char *const *pairs, uint8_t *out, size_t *len)
 {
-	static const char omitted[] = "kith-socket=";
 	size_t count = 0, kept = 0;
 	const char **copy;
 	int error;
@@ -46,7 +52,7 @@ static int encode_meta(const char *const *pairs, uint8_t *out, size_t *len)
 	if (copy == NULL)
 		return KITH_ENOMEM;
 	for (size_t i = 0; i < count; i++)
-		if (strncmp(pairs[i], omitted, strlen(omitted)) != 0)
+		if (!is_stated(pairs[i]))
 			copy[kept++] = pairs[i];
 	error = kith_tags_encode(copy, out, len);
 	free(copy);

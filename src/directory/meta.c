@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 
 #include <kith/kith.h>
+#include <stdckdint.h>
 
 const struct kith_meta_field kith_meta_fields[KITH_META_FIELD_COUNT] = {
 #define X(name, key, arg, flags) {key, arg, flags},
@@ -48,4 +49,18 @@ struct kith_bytes kith_meta_get(struct kith_bytes meta, enum kith_meta_id id)
 bool kith_meta_has_mark(struct kith_bytes meta, enum kith_meta_id id)
 {
 	return kith_bytes_are(kith_meta_get(meta, id), KITH_EXTERNAL_VALUE);
+}
+
+uint32_t kith_meta_drained_until_s(const struct kith_service *s)
+{
+	const struct kith_bytes text = s->maintenance
+					       ? kith_meta_get(s->meta, KITH_META_DRAINED_UNTIL)
+					       : kith_bytes_of("");
+	uint32_t until_s = 0;
+
+	for (size_t i = 0; i < text.len; i++)
+		if (text.p[i] < '0' || text.p[i] > '9' || ckd_mul(&until_s, until_s, 10) ||
+		    ckd_add(&until_s, until_s, text.p[i] - '0'))
+			return 0;
+	return until_s;
 }

@@ -97,6 +97,17 @@ void kith_node_self(const struct kith_node *n, struct kith_member *m)
 	m->need = 2;
 }
 
+bool kith_node_drain(const struct kith_node *n, const struct kith_mid *mid, struct kith_drain *drain)
+{
+	const struct kith_peer *p = kith_peer_find(n, mid);
+
+	*drain = (struct kith_drain){};
+	if (p == NULL || (p->record->body.profile & KITH_MEMBER_DRAINED) == 0)
+		return false;
+	*drain = (struct kith_drain){p->record->body.drained_until_s, p->record->body.drain_reason};
+	return true;
+}
+
 int kith_tag_next(struct kith_bytes tags, size_t *at, struct kith_bytes *key,
 		  struct kith_bytes *value)
 {

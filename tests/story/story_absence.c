@@ -266,6 +266,33 @@ static void a_drain_outlasts_a_shutdown_and_a_peers_restart(void **state)
 	cluster_free(&c);
 }
 
+static void the_end_and_the_reason_of_a_drain_outlast_a_peers_restart(void **)
+{
+	struct cluster *c = story_joined(2, 15204);
+	const struct kith_member host = member_of(c, 1, 1);
+	struct kith_node *n = cluster_node(c, 1);
+	struct kith_drain got, wanted = {2000000000, {(const uint8_t *)"disk\n", 5}};
+
+	assert_int_equal(kith_node_set_drain(n, cluster_clock(c, 1), &wanted), KITH_EINVAL);
+	assert_false(kith_node_drain(n, &host.mid, &got));
+	wanted.reason.len--;
+	assert_int_equal(drain(c, 1, true), 0);
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(kith_node_set_drain(n, cluster_clock(c, 1), &wanted), 0);
+	process_tick(&c->nodes[1]);
+	cluster_run(c, S);
+	assert_int_equal(member_of(c, 0, 1).seq, host.seq + 2);
+	cluster_keep(c, 0);
+	cluster_power_off(c, 1);
+	cluster_restart(c, 0);
+	cluster_run(c, S);
+	assert_true(kith_node_drain(cluster_node(c, 0), &host.mid, &got));
+	assert_int_equal(got.until_s, wanted.until_s);
+	assert_int_equal(got.reason.len, 4);
+	assert_memory_equal(got.reason.p, "disk", 4);
+	cluster_free(&c);
+}
+
 static void the_first_record_has_an_earlier_drain(void **state)
 {
 	struct cluster *c = story_new(1, 15203);
@@ -295,6 +322,7 @@ int main(void)
 		cmocka_unit_test(only_a_change_signs_a_record),
 		cmocka_unit_test(a_drain_and_its_end_reach_all_members),
 		cmocka_unit_test(a_drain_outlasts_a_shutdown_and_a_peers_restart),
+		cmocka_unit_test(the_end_and_the_reason_of_a_drain_outlast_a_peers_restart),
 		cmocka_unit_test(the_first_record_has_an_earlier_drain),
 	};
 

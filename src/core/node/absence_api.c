@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /* Declares what this member's absence means. members/isolation.c, flap.c and sweep.c act on
  * node.absence. The core only carries a drain. */
+#include "base/bytes.h"
+#include "base/text.h"
 #include "core/node/node.h"
+
+#include <string.h>
 
 int kith_node_set_absence(struct kith_node *n, kith_us now, enum kith_absence_mode mode)
 {
@@ -17,16 +21,40 @@ int kith_node_set_absence(struct kith_node *n, kith_us now, enum kith_absence_mo
 	return 0;
 }
 
-int kith_node_set_drained(struct kith_node *n, kith_us now, bool drained)
+static bool is_reason(struct kith_bytes text)
 {
-	if (n == NULL)
+	return text.len == 0 || (text.p != NULL && text.len <= KITH_SERVICE_NOTE_MAX &&
+				 kith_text_is_line(text.p, text.len));
+}
+
+int kith_node_set_drain(struct kith_node *n, kith_us now, const struct kith_drain *drain)
+{
+	const struct kith_drain wanted = drain != NULL ? *drain : (struct kith_drain){};
+	struct kith_member_body *body;
+	uint8_t profile;
+
+	if (n == NULL || !is_reason(wanted.reason))
 		return KITH_EINVAL;
 	kith_core_enter(n, now);
 	if (n->own->is_over)
 		return KITH_ESTATE;
-	if (drained == ((n->own->body.profile & KITH_MEMBER_DRAINED) != 0))
+	body = &n->own->body;
+	profile = drain != NULL ? body->profile | KITH_MEMBER_DRAINED
+				: body->profile & ~KITH_MEMBER_DRAINED;
+	if (profile == body->profile && wanted.until_s == body->drained_until_s &&
+	    kith_bytes_equal(wanted.reason, body->drain_reason))
 		return 0;
-	n->own->body.profile ^= KITH_MEMBER_DRAINED;
+	if (wanted.reason.len > 0)
+		memcpy(n->own->drain_reason, wanted.reason.p, wanted.reason.len);
+	body->profile = profile;
+	body->drained_until_s = wanted.until_s;
+	body->drain_reason = (struct kith_bytes){n->own->drain_reason, wanted.reason.len};
+	kith_own_note_certificate(n); /* the end and the reason follow its digest */
 	kith_own_sign(n, KITH_OWN_TAGS);
 	return 0;
+}
+
+int kith_node_set_drained(struct kith_node *n, kith_us now, bool drained)
+{
+	return kith_node_set_drain(n, now, drained ? &(struct kith_drain){} : NULL);
 }

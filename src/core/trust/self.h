@@ -39,6 +39,7 @@ struct kith_own {
 	struct kith_cert_fact *certificate; /* owned reference */
 	struct kith_member_body body;	    /* of the next record; body.tags points to tags */
 	uint8_t tags[KITH_TAGS_MAX];
+	uint8_t drain_reason[KITH_SERVICE_NOTE_MAX];
 	uint32_t epoch, seq; /* of the last record; epoch once persisted */
 	uint32_t epoch_wanted;
 	uint64_t token; /* of the PERSIST under way; 0 = none */

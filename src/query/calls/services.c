@@ -494,7 +494,8 @@ static void drain_for(struct kith_request *r, struct done *done, const char *id,
 	    (has_id && !is_for_absent(r, id, false) && find(r, drain_hint) == NULL))
 		return;
 	rc = kith_timed_drain_start(r->s->host.offers, r->t.now, has_id ? id : NULL, done->reason,
-				    r->t.now + (kith_us)duration_ms * KITH_MS);
+				    r->t.now + (kith_us)duration_ms * KITH_MS,
+				    (uint32_t)((r->t.unix_ms + (int64_t)duration_ms) / 1000));
 	if (rc != 0)
 		kith_services_refuse_override(r, id, rc);
 	else

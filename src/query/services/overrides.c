@@ -51,6 +51,13 @@ const char *kith_timed_drain_reason(const struct kith_offers *o, const char *id)
 	return e != NULL && e->drained_until != 0 ? e->reason : NULL;
 }
 
+uint32_t kith_timed_drain_until_s(const struct kith_offers *o, const char *id)
+{
+	const struct kith_overridden *e = kith_overrides_find(o, id);
+
+	return e != NULL ? e->drained_until_s : 0;
+}
+
 struct kith_overridden kith_overrides_copy(const struct kith_offers *o, const char *id)
 {
 	const struct kith_overridden *known = kith_overrides_find(o, id);
@@ -139,19 +146,21 @@ void kith_overrides_write_entry(const struct kith_offers *o, const struct kith_o
 }
 
 /* A drain that is over ends in the first tick, like any other. */
-static kith_us restored_end(const struct kith_offers *o, kith_us now, struct kith_value map)
+static void restore_end(const struct kith_offers *o, kith_us now, struct kith_value map,
+			struct kith_overridden *e)
 {
 	const uint64_t unix_ms = (uint64_t)o->machine.unix_ms;
 	uint64_t left_ms, until_ms;
 
 	if (!kith_value_u64(kith_value_get(map, "left_ms"), &left_ms) ||
 	    !kith_value_u64(kith_value_get(map, "until_unix_ms"), &until_ms))
-		return 0;
+		return;
 	if (left_ms > KITH_TIMED_DRAIN_MS_MAX)
 		left_ms = KITH_TIMED_DRAIN_MS_MAX;
 	if (until_ms < unix_ms + left_ms)
 		left_ms = until_ms > unix_ms ? until_ms - unix_ms : 0;
-	return kith_us_max(1, kith_us_add(now, (kith_us)left_ms * KITH_MS));
+	e->drained_until = kith_us_max(1, kith_us_add(now, (kith_us)left_ms * KITH_MS));
+	e->drained_until_s = (uint32_t)(until_ms / 1000);
 }
 
 int kith_overrides_restore(struct kith_offers *o, kith_us now, const char *id, const char *reason,
@@ -165,7 +174,7 @@ int kith_overrides_restore(struct kith_offers *o, kith_us now, const char *id, c
 	if (!kith_text_is_valid(id, strlen(id)) || !kith_text_is_line(reason, strlen(reason)) ||
 	    kith_override_read(map, &wanted.override, why) != 0)
 		return KITH_EMALFORMED;
-	wanted.drained_until = restored_end(o, now, map);
+	restore_end(o, now, map, &wanted);
 	memcpy(wanted.reason, reason, strlen(reason) + 1);
 	rc = kith_overrides_store(o, &wanted);
 	kith_overrides_prune(o, id);

@@ -21,7 +21,8 @@ enum { KITH_OVERRIDES_MAX = 512 }; /* ids, as many as a host has services */
 struct kith_overridden {
 	char id[KITH_SERVICE_ID_MAX + 1]; /* "": the host, which can have only a drain */
 	struct kith_override override;
-	kith_us drained_until; /* 0: it has no timed drain */
+	kith_us drained_until;	  /* 0: it has no timed drain */
+	uint32_t drained_until_s; /* the same in unix time, as it is published */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 };
 
@@ -34,6 +35,8 @@ const struct kith_overridden *kith_overrides_find(const struct kith_offers *o, c
 const struct kith_override *kith_override_of(const struct kith_offers *o, const char *id);
 /* Returns the reason of the id's timed drain, which may be "", or NULL if it has none. */
 const char *kith_timed_drain_reason(const struct kith_offers *o, const char *id);
+/* Returns the unix time at which the id's timed drain ends, or 0 if it has none. */
+uint32_t kith_timed_drain_until_s(const struct kith_offers *o, const char *id);
 
 /* Replaces the override of an id, and publishes the result. After an error, nothing has changed.
  * - KITH_ETOOBIG: the service would be too large with it and with all tags of its checks. A change

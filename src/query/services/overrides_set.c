@@ -14,7 +14,6 @@ static bool is_same(const struct kith_overridden *a, const struct kith_overridde
 int kith_overrides_put(struct kith_offers *o, kith_us now, const struct kith_overridden *wanted)
 {
 	const struct kith_overridden before = kith_overrides_copy(o, wanted->id);
-	const struct kith_definition *offer = kith_offers_get(o, wanted->id);
 	int rc;
 
 	if (is_same(&before, wanted))
@@ -22,7 +21,7 @@ int kith_overrides_put(struct kith_offers *o, kith_us now, const struct kith_ove
 	rc = kith_overrides_store(o, wanted);
 	if (rc != 0)
 		return rc;
-	rc = offer != NULL ? kith_offers_tell(o, now, offer) : 0;
+	rc = kith_offers_publish(o, now, wanted->id);
 	if (rc != 0)
 		(void)kith_overrides_store(o, &before); /* its entry exists, so this cannot fail */
 	kith_overrides_prune(o, wanted->id);

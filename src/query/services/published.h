@@ -2,7 +2,7 @@
 /*
  * query/services/published.h: composes the record that this host publishes for a local service.
  *
- *	definition -> addresses -> tags and meta -> health -> sockets -> weight -> drain -> record
+ *	definition -> addresses -> tags and meta -> marks -> health -> sockets -> weight -> drain -> record
  *
  * The tags are those of the definition or of its twin, and those that its checks grant. The operator's
  * override comes last: it can remove a tag that has a check, but cannot grant it.
@@ -28,7 +28,7 @@ struct kith_published {
 	struct kith_verdict verdict;
 	bool is_local; /* it is critical only for that reason; see base/listening.h */
 	uint8_t tags[KITH_SERVICE_WORDS_MAX], meta[KITH_SERVICE_WORDS_MAX];
-	uint8_t marked_meta[KITH_SERVICE_WORDS_MAX];
+	uint8_t stated_meta[KITH_SERVICE_WORDS_MAX], marked_meta[KITH_SERVICE_WORDS_MAX];
 };
 
 /* The definition need not be registered yet. */

@@ -10,21 +10,22 @@
 #define RETRY_GAP KITH_SECOND /* after the node has refused the record of an expired drain */
 
 static int set(struct kith_offers *o, kith_us now, const char *id, const char *reason,
-	       kith_us until)
+	       kith_us until, uint32_t until_s)
 {
 	struct kith_overridden wanted = kith_overrides_copy(o, id != NULL ? id : "");
 
 	KITH_ASSERT(strlen(reason) < sizeof(wanted.reason));
 	wanted.drained_until = until;
+	wanted.drained_until_s = until_s;
 	memcpy(wanted.reason, reason, strlen(reason) + 1);
 	return kith_overrides_put(o, now, &wanted);
 }
 
 int kith_timed_drain_start(struct kith_offers *o, kith_us now, const char *id, const char *reason,
-			   kith_us until)
+			   kith_us until, uint32_t until_s)
 {
 	struct kith_definition *offer = id != NULL ? kith_offers_get(o, id) : NULL;
-	const int rc = set(o, now, id, reason, until);
+	const int rc = set(o, now, id, reason, until, until_s);
 
 	if (rc == 0 && id == NULL)
 		return kith_offers_maintain(o, now, NULL, true, reason);
@@ -39,7 +40,7 @@ int kith_timed_drain_cancel(struct kith_offers *o, kith_us now, const char *id)
 
 	if (offer != NULL && !offer->is_drained && kith_timed_drain_reason(o, id) != NULL)
 		kith_offers_recheck(o, now, offer);
-	return set(o, now, id, "", 0);
+	return set(o, now, id, "", 0, 0);
 }
 
 /* An entry may go with its drain, so its id is copied. */

@@ -11,10 +11,11 @@
 
 #include "query/services/overrides.h"
 
-/* Drains until that time, in place of the operator's earlier drain. The id need not be registered.
+/* Drains until that time, which is `until_s` in unix time, in place of the operator's earlier drain.
+ * The id need not be registered.
  * See kith_offers_drain() for the reason and the errors; KITH_EFULL: too many ids have overrides. */
 [[nodiscard]] int kith_timed_drain_start(struct kith_offers *o, kith_us now, const char *id,
-					 const char *reason, kith_us until);
+					 const char *reason, kith_us until, uint32_t until_s);
 /* Call it after the operator's plain drain or undrain, which replaces a timed drain. The errors of
  * kith_node_service_put(). */
 [[nodiscard]] int kith_timed_drain_cancel(struct kith_offers *o, kith_us now, const char *id);

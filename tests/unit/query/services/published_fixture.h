@@ -4,6 +4,7 @@
 #define KITH_TESTS_PUBLISHED_FIXTURE_H
 
 #include "base/text.h"
+#include "directory/meta.h"
 #include "offers_fixture.h"
 #include "support/rpc_client.h"
 
@@ -62,7 +63,7 @@ static inline const struct kith_published *record(void)
 	return &p;
 }
 
-/* Returns its tags, then its meta: "a b k=v ". */
+/* Returns its tags, then its meta without the owner's statements: "a b k=v ". */
 static inline const char *words(void)
 {
 	static char out[TEXT_BYTES];
@@ -76,6 +77,8 @@ static inline const char *words(void)
 		kith_text_str(&t, " ");
 	}
 	for (size_t at = 0; def->meta.len > 0 && kith_tag_next(def->meta, &at, &key, &value);) {
+		if (kith_meta_key_is(key, KITH_META_STATED))
+			continue;
 		kith_text_mem(&t, (const char *)key.p, key.len);
 		kith_text_str(&t, "=");
 		kith_text_mem(&t, (const char *)value.p, value.len);

@@ -184,7 +184,8 @@ static void a_drain_stops_the_removal_timer(void **state)
 		put(at, &a, NULL);
 		kith_offers_tick(offers, at);
 		assert_int_equal(way < 2 ? kith_offers_drain(offers, at, id, true, "")
-					 : kith_timed_drain_start(offers, at, id, "", KITH_NEVER),
+					 : kith_timed_drain_start(offers, at, id, "",
+								  3600 * KITH_SECOND, 1000000),
 				 0);
 		at += 600 * KITH_SECOND;
 		kith_offers_tick(offers, at);

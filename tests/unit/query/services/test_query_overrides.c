@@ -6,7 +6,7 @@
 #include "query/services/timed_drain.h"
 
 #define HOUR (3600 * KITH_SECOND)
-enum { START_UNIX_S = 1000000 };
+enum { START_UNIX_S = 1000000, END_UNIX_S = START_UNIX_S + 3600 };
 
 static const char db[] =
 	"{'name':'db','weight':10,'tags':['canary','v2'],'meta':{'a':'1','b':'2'}}";
@@ -32,7 +32,8 @@ static void must_override(const char *text)
 
 static void drain_for_an_hour(const char *id)
 {
-	assert_int_equal(kith_timed_drain_start(offers, now, id, "disk", now + HOUR), 0);
+	assert_int_equal(kith_timed_drain_start(offers, now, id, "disk", now + HOUR, END_UNIX_S),
+			 0);
 }
 
 static bool expires_at(kith_us at)
@@ -138,8 +139,9 @@ static void edits_and_ids_have_limits(void **state)
 	}
 	for (int i = 1; i <= KITH_OVERRIDES_MAX; i++) {
 		snprintf(text, sizeof(text), "s%d", i);
-		assert_int_equal(kith_timed_drain_start(offers, now, text, "", now + HOUR),
-				 i < KITH_OVERRIDES_MAX ? 0 : KITH_EFULL);
+		assert_int_equal(
+			kith_timed_drain_start(offers, now, text, "", now + HOUR, END_UNIX_S),
+			i < KITH_OVERRIDES_MAX ? 0 : KITH_EFULL);
 	}
 	must_override("{'untag':['t0']}");
 }
@@ -253,6 +255,48 @@ static void the_stored_copy_of_a_timed_drain_ends_with_it(void **state)
 	assert_false(node->puts[node->put_count - 1].maintenance);
 }
 
+/* --- what other hosts learn --- */
+
+static bool has_mark(enum kith_meta_id id, const char *value)
+{
+	return kith_bytes_are(kith_meta_get(record()->def.meta, id), value);
+}
+
+static void the_record_marks_an_override(void **)
+{
+	must_register("{'name':'db','meta':{'kith-overridden':'weight','kith-drained-until':'1'}}");
+	assert_true(has_mark(KITH_META_OVERRIDDEN, "") && has_mark(KITH_META_DRAINED_UNTIL, ""));
+	must_override("{'tag':['a']}");
+	assert_true(has_mark(KITH_META_OVERRIDDEN, "true"));
+	must_override("{'weight':7}");
+	assert_true(has_mark(KITH_META_OVERRIDDEN, "weight"));
+}
+
+static void the_records_have_the_end_of_the_last_drain(void **)
+{
+	set_clocks(now, START_UNIX_S);
+	must_register(db);
+	assert_int_equal(kith_timed_drain_start(offers, now, "db", "", now + KITH_SECOND, 1000001),
+			 0);
+	assert_true(has_mark(KITH_META_DRAINED_UNTIL, "1000001"));
+	drain_for_an_hour(NULL);
+	restart_at(KITH_SECOND, START_UNIX_S);
+	assert_true(has_mark(KITH_META_DRAINED_UNTIL, "1003600"));
+	assert_int_equal(node->drain.until_s, END_UNIX_S);
+	assert_true(kith_bytes_are(node->drain.reason, "disk"));
+	assert_int_equal(kith_timed_drain_cancel(offers, now, NULL), 0); /* a plain drain remains */
+	assert_true(has_mark(KITH_META_DRAINED_UNTIL, ""));
+	assert_int_equal(node->drain.until_s, 0);
+}
+
+static void the_note_of_a_drained_service_is_only_its_reason(void **)
+{
+	must_register("{'name':'db','health':'warning','note':'slow'}");
+	assert_string_equal(record()->def.note, "slow");
+	assert_int_equal(kith_offers_drain(offers, now, NULL, true, ""), 0);
+	assert_null(record()->def.note);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -270,6 +314,9 @@ int main(void)
 		TEST(no_drain_ends_during_a_shutdown),
 		TEST(a_refused_end_is_tried_again),
 		TEST(the_stored_copy_of_a_timed_drain_ends_with_it),
+		TEST(the_record_marks_an_override),
+		TEST(the_records_have_the_end_of_the_last_drain),
+		TEST(the_note_of_a_drained_service_is_only_its_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
