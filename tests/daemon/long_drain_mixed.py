@@ -26,9 +26,12 @@ def mixed():
 
     late, relay = admit("late", NEW), admit("relay", OLD)
     away = [admit("new-off", NEW), admit("old-off", OLD), admit("old-stopped", OLD)]
-    for host in relay, *away:
+    brief = admit("brief", NEW)
+    for host in relay, brief, *away:
         host.start(first, options=FAST)
     until(lambda: all(one.sees(other) for one in (first, relay) for other in away))
+    until(lambda: first.sees(brief) and relay.sees(brief))
+    brief.kith("drain", "--duration", "30m", "--reason", "new disk")
     away[2].kith("register", "db:5432")
     for host in away:
         host.kith("drain")
@@ -39,16 +42,19 @@ def mixed():
     for host in away[:2]:
         host.process.send_signal(signal.SIGPWR)
         until(lambda: "daemon.shutdown" in host.log.read_text())
-    for host in away:
+    for host in brief, *away:
         host.stop(signal.SIGTERM)
-    until(lambda: all(one.sees(other, "failed") for one in (first, relay) for other in away))
+    until(lambda: all(one.sees(other, "failed") for one in (first, relay) for other in (brief, *away)))
 
     for host in first, relay:
         host.stop(signal.SIGTERM)
     relay.start(options=FAST)
     late.start(relay, options=FAST)
-    until(lambda: all(late.sees(host, "failed") for host in away))
+    until(lambda: all(late.sees(host, "failed") for host in (brief, *away)))
     check("the older release stores a drain, and passes it on", late.member("new-off").get("drained"))
+    check("also its reason", late.member("brief").get("drain_reason") == "new disk")
+    check("both releases excuse a host during its timed drain",
+          {viewer.member("brief")["absence"] for viewer in (late, relay)} == {"offline"})
     late.stop(signal.SIGTERM)
     clock.set(1 / 24)
     late.start(relay, options=FAST)
@@ -56,6 +62,7 @@ def mixed():
                 for viewer in (late, relay) for host in away]
     check("an hour later, no drained host is a fault in either release",
           {absence for _, _, absence in absences} == {"offline"}, absences)
+    check("but the excuse of the timed drain has ended", late.member("brief")["absence"] == "overdue")
 
 
 def timed():

@@ -70,6 +70,19 @@ static void write_origin(struct kith_request *r, const struct kith_service *s)
 		kith_write_key_u64(&r->w, "owner_uid", own->owner.uid);
 }
 
+static void write_marks(struct kith_writer *w, const struct kith_service *s)
+{
+	const struct kith_bytes overridden = kith_meta_get(s->meta, KITH_META_OVERRIDDEN);
+	const uint32_t until_s = kith_meta_drained_until_s(s);
+
+	if (overridden.len > 0 && !s->self) /* write_origin() knows it without the mark */
+		kith_write_key_bool(w, "overridden", true);
+	if (kith_bytes_are(overridden, "weight"))
+		kith_write_key_bool(w, "weight_overridden", true);
+	if (until_s != 0)
+		kith_write_key_unix(w, "drained_until", until_s);
+}
+
 static void write_rtt(struct kith_request *r, const struct kith_offer *offer)
 {
 	const uint32_t rtt_us = kith_near_rtt(&r->s->near, r->s->host.directory, offer->member);
@@ -147,6 +160,7 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 		kith_write_key_null(w, "health_since");
 	write_key_bytes(w, "note", s->note);
 	kith_write_key_bool(w, "maintenance", s->maintenance);
+	write_marks(w, s);
 	kith_write_key_bool(w, "usable", kith_offer_is_usable(offer));
 	kith_write_key_text(w, "grade", kith_grade_word(kith_offer_grade(offer)));
 	kith_write_key_text(w, "reason", kith_reason_word(kith_offer_reason(offer)));

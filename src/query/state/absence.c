@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "directory/grade.h"
+#include "directory/meta.h"
 #include "directory/signers.h"
 #include "query/state/diagnosis.h"
 #include "query/state/reach.h"
@@ -12,14 +13,28 @@
 enum { DRAIN_PROTOCOL = 5 }; /* from which a member record states the drain of its host */
 static const kith_us reboot_us = 900 * KITH_SECOND; /* after which a shutdown is overdue */
 
-static bool are_services_drained(const struct kith_directory *d, const struct kith_mid *mid)
+/* A running host ends its timed drains itself, but an absent one cannot. */
+static bool has_ended(const struct kith_app *s, uint32_t until_s)
 {
-	const struct kith_member *listed = kith_directory_find_member(d, mid);
+	return until_s != 0 && until_s <= s->t.unix_ms / 1000;
+}
+
+bool kith_member_is_drained(const struct kith_app *s, const struct kith_member *m)
+{
+	struct kith_drain drain;
+
+	return m->drained && kith_node_drain(s->host.node, &m->mid, &drain) &&
+	       (m->status != KITH_STATUS_FAILED || !has_ended(s, drain.until_s));
+}
+
+static bool are_services_drained(const struct kith_app *s, const struct kith_mid *mid)
+{
+	const struct kith_member *listed = kith_directory_find_member(s->host.directory, mid);
 	const struct kith_offer *o;
 	uint32_t count = 0;
 
 	for (; listed != NULL && (o = kith_directory_offer_of(listed, count)) != NULL; count++)
-		if (!o->service.maintenance)
+		if (!o->service.maintenance || has_ended(s, kith_meta_drained_until_s(&o->service)))
 			return false;
 	return count > 0;
 }
@@ -29,10 +44,10 @@ static bool are_services_drained(const struct kith_directory *d, const struct ki
  * before 2.0.0, and such a record may hide a drain. */
 static bool is_excused(const struct kith_app *s, const struct kith_member *m)
 {
-	if (m->drained)
+	if (kith_member_is_drained(s, m))
 		return true;
 	if (!m->shutdown)
-		return are_services_drained(s->host.directory, &m->mid);
+		return !m->drained && are_services_drained(s, &m->mid);
 	return m->proto_max < DRAIN_PROTOCOL || kith_us_elapsed(m->since, s->t.now) < reboot_us;
 }
 

@@ -10,9 +10,9 @@
 #include "query/state/state.h"
 
 enum kith_absence {
-	KITH_ABSENCE_NONE,    /* the member has not failed */
-	KITH_ABSENCE_FAILED,  /* a fault: it announced nothing */
-	KITH_ABSENCE_OVERDUE, /* a fault: it stopped without a drain, and is not back in time */
+	KITH_ABSENCE_NONE,   /* the member has not failed */
+	KITH_ABSENCE_FAILED, /* a fault: it announced nothing */
+	KITH_ABSENCE_OVERDUE, /* a fault: it stopped, is not back in time, and has no current drain */
 	KITH_ABSENCE_OFFLINE, /* a drained host stopped, or a lasting host may still be rebooting */
 	KITH_ABSENCE_REPLACED, /* a newer member holds its name */
 	KITH_ABSENCE_DEPARTED, /* a transient host shut down */
@@ -27,6 +27,8 @@ static inline bool kith_member_may_sleep(const struct kith_member *m)
 
 /* Returns whether m came by a ticket or a pool, and has not declared that it is here to stay. */
 bool kith_member_is_transient(const struct kith_node *node, const struct kith_member *m);
+/* Returns whether m's host is drained. For a failed member, a timed drain counts only until its end. */
+bool kith_member_is_drained(const struct kith_app *s, const struct kith_member *m);
 /* Reads the directory, which the caller keeps current. */
 enum kith_absence kith_absence_of(const struct kith_app *s, const struct kith_member *m);
 /* Returns whether the instance's host has left, has departed or sleeps, so that the instance is

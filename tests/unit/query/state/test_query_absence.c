@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* When an announced stop is a fault, as the status and kith why report it, and when a ticket's
  * failed host is forgotten. */
+#include "base/bytes.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -149,6 +150,60 @@ static void a_younger_host_with_its_services_relieves_a_ticket_host(void **state
 	}
 }
 
+static void the_excuse_ends_with_the_drain_of_the_host(void **)
+{
+	struct kith_member *m = add_stopped(false, 60);
+
+	fake_node_offer(w.node, m, "db", 5432)->maintenance = true; /* by the host's drain */
+	m->drained = true;
+	w.node->drain =
+		(struct kith_drain){(uint32_t)(w.t.unix_ms / 1000) + 1, kith_bytes_of("disk")};
+	expect_overdue(false);
+	rpc_holds(ask("kith.why", "{'name':'db-1'}"), "'drain_reason':'disk'");
+	w.t.unix_ms += 1000;
+	expect_overdue(true);
+	assert_null(strstr(ask("kith.why", "{'name':'db-1'}"), "'drained':true"));
+	m->shutdown = true;
+	expect_overdue(true);
+	m->since = w.t.now; /* it may still be rebooting */
+	expect_overdue(false);
+}
+
+static void the_excuse_ends_with_the_drain_of_a_service(void **)
+{
+	static const char meta[] = "\x81\xB2kith-drained-until\xAA"
+				   "1800000000";
+	struct kith_member *m = add_stopped(false, 60);
+	struct kith_service *db = fake_node_offer(w.node, m, "db", 5432);
+
+	db->maintenance = true;
+	db->meta = kith_bytes_of(meta);
+	w.t.unix_ms = INT64_C(1799999999999);
+	expect_overdue(false);
+	w.t.unix_ms++;
+	expect_overdue(true);
+}
+
+/* A crash is a loss although the instance was drained, and a shutdown is no drain. */
+static void the_counts_tell_a_drain_from_a_loss(void **)
+{
+	struct kith_member *m = add_stopped(true, 1);
+
+	fake_node_offer(w.node, m, "db", 5432)->maintenance = true;
+	assert_null(strstr(ask("kith.counts", "{}"), "'drained'"));
+	m->drained = true;
+	w.node->view.changes++;
+	rpc_holds(ask("kith.counts", "{}"), "'drained':1");
+	m->back_s = 0;
+	m->shutdown = false;
+	w.node->view.changes++;
+	assert_null(strstr(ask("kith.counts", "{}"), "'drained'"));
+	m->status = KITH_STATUS_ALIVE;
+	w.node->services[0].status = KITH_STATUS_ALIVE;
+	w.node->view.changes++;
+	rpc_holds(ask("kith.counts", "{}"), "'drained':1");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -157,6 +212,9 @@ int main(void)
 		TEST(a_shutdown_is_overdue_after_15_minutes),
 		TEST(a_stop_is_excused_by_a_drain_of_the_host_or_of_all_services),
 		TEST(a_younger_host_with_its_services_relieves_a_ticket_host),
+		TEST(the_excuse_ends_with_the_drain_of_the_host),
+		TEST(the_excuse_ends_with_the_drain_of_a_service),
+		TEST(the_counts_tell_a_drain_from_a_loss),
 	};
 
 	return cmocka_run_group_tests_name("query/absence", tests, NULL, NULL);
