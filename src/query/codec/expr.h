@@ -73,6 +73,7 @@ struct kith_expr_fields {
 	const struct kith_expr_field *rows;
 	size_t count;
 	const struct kith_expr_field *word; /* what a word alone is a glob of; NULL: it is a mistake */
+	const char *guess; /* the map of which an unknown field is probably a key, or NULL */
 	bool has_go_numbers; /* a quoted number is a literal of Go, as in Consul; otherwise decimal */
 	/* The next value of a list, of a map or of several, from *at = 0 on; the only one of others.
 	 * False: there is none (any more). */

@@ -11,18 +11,34 @@ struct parser {
 	unsigned depth;
 };
 
-enum { NO_NODE = UINT16_MAX };
+enum { NO_NODE = UINT16_MAX, SUGGESTION_MAX = 128 };
 
 static bool takes_key(const struct kith_expr_field *f)
 {
 	return f->member != NULL || (f->kind == KITH_EXPR_MAP && !f->has_objects);
 }
 
+/* Spells role=web as tag:role=web. */
+static void suggest_key(struct parser *p, struct kith_word w)
+{
+	const size_t len = strcspn(w.p, " \t\n()");
+
+	if (p->e->fields->guess == NULL || w.is_quoted || w.has_index || len > SUGGESTION_MAX)
+		return;
+	kith_text_str(&p->s.why, "write ");
+	kith_text_str(&p->s.why, p->e->fields->guess);
+	kith_text_str(&p->s.why, ":");
+	kith_text_mem(&p->s.why, w.p, len);
+	kith_text_str(&p->s.why, ", or ");
+}
+
 static void fail_field(struct parser *p, struct kith_word w)
 {
 	if (!kith_scan_blame(&p->s, w))
 		return;
-	kith_text_str(&p->s.why, "unknown field; use one of:");
+	kith_text_str(&p->s.why, "unknown field; ");
+	suggest_key(p, w);
+	kith_text_str(&p->s.why, "use one of:");
 	for (size_t i = 0; i < p->e->fields->count; i++) {
 		const struct kith_expr_field *f = &p->e->fields->rows[i];
 
