@@ -172,6 +172,36 @@ def maintenance():
           ["kith revoke" in hint for hint in hints] == [True, False], hints)
 
 
+def timed_drain():
+    first = first_host()
+    brief = add(first, "brief", first.kith("admit", "brief").stdout)
+    brief.kith("drain", "--duration", "1h", "--reason", "new disk")
+    until(lambda: first.member("brief").get("drained"))
+    end = first.member("brief")["drained_until"].replace(".000", "")
+    rows = [row.split() for row in first.kith("members", "brief").stdout.splitlines()]
+    check("kith members shows the end of another host's drain",
+          [row[-1] for row in rows] == ["DRAINED-UNTIL", end], rows)
+    check("the plain list keeps its columns", end not in first.kith("-p", "members").stdout)
+    said = first.kith("why", "brief").stdout
+    check("kith why adds the reason", f"drain ends    {end}\n  drain reason  new disk\n" in said, said)
+    brief.stop(signal.SIGTERM)
+    until(lambda: first.member("brief").get("absence") == "offline")
+    first.stop(signal.SIGTERM)
+    first.clock.set(61 / 24 / 60)
+    first.start(options=FAST)
+    check("after that end, the absent host is overdue", "member_overdue" in first.problems())
+    said = first.kith("why", "brief", code=None).stdout
+    check("and kith why shows the end as past",
+          f"drain ended   {end}" in said and "undrain" not in said, said)
+    said = first.kith("members", "role=web", code=2).stderr
+    check("a filter on an unknown field gets the spelling of a tag", "write tag:role=web, or" in said, said)
+    first.kith("forget", "brief")
+    until(lambda: "reaped" in first.kith("-p", "history").stdout)
+    said = first.kith("history").stdout
+    check("the history calls it forgotten, except to scripts",
+          "forgotten" in said and "reaped" not in said, said)
+
+
 def embedded():
     first = first_host()
     app = Host("app", first.clock)
@@ -184,4 +214,4 @@ def embedded():
         declares(first, app, "failure", "also while it runs")
 
 
-run(sources, tickets, shutdowns, maintenance, embedded)
+run(sources, tickets, shutdowns, maintenance, timed_drain, embedded)

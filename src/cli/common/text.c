@@ -78,6 +78,11 @@ const char *kith_color(const struct kith_cli *c, enum kith_color color)
 	return c->color ? sequences[color] : "";
 }
 
+const char *kith_event_word(const struct kith_cli *c, const char *event)
+{
+	return !c->plain && strcmp(event, "reaped") == 0 ? "forgotten" : event;
+}
+
 enum kith_color kith_status_color(const char *status)
 {
 	static const char *const harmless[] = {"left", "drained", "asleep", "offline", "replaced", "departed"};

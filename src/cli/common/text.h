@@ -26,6 +26,8 @@ const char *kith_rtt_text(double ms, char out[KITH_AGE_TEXT_MAX]);
 enum kith_color { KITH_COLOR_NONE, KITH_COLOR_GOOD, KITH_COLOR_WARN, KITH_COLOR_BAD, KITH_COLOR_DIM };
 /* The sequence that starts a colour, or ends it (NONE); "" when there is to be no colour. */
 const char *kith_color(const struct kith_cli *c, enum kith_color color);
+/* Returns an event's name for people. The plain form keeps the name, which scripts compare. */
+const char *kith_event_word(const struct kith_cli *c, const char *event);
 enum kith_color kith_status_color(const char *status);
 
 enum { KITH_COLUMNS_MAX = 16 };

@@ -6,6 +6,7 @@
 #ifndef KITH_CLI_ASK_H
 #define KITH_CLI_ASK_H
 
+#include "base/date.h"
 #include "cli/common/answer.h"
 #include "cli/rpc/caller.h"
 #include "cli/common/text.h"
@@ -56,6 +57,8 @@ const char *kith_ask_texts(struct kith_reply *r, struct kith_value map, const ch
 const char *kith_ask_pairs(struct kith_value map, const char *path, char *out, size_t size);
 /* "17.2" from "epoch" and "seq". */
 const char *kith_ask_incarnation(struct kith_value map, char out[KITH_AGE_TEXT_MAX]);
+/* Returns "drained_until" to the second, or "" if the map lacks it. */
+const char *kith_ask_drain_end(struct kith_reply *r, struct kith_value map, char out[KITH_DATE_SECOND]);
 /* Tells on stderr when this host may be cut off, with the age of what it knows. */
 void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r);
 /* Prints a line for each of the map's "omitted_addrs", which begins with `label`. Plain output holds

@@ -136,6 +136,21 @@ static void print_rights(struct kith_cli *c, struct kith_reply *r, struct kith_v
 		t.len > 0 ? kith_clean(line, clean, sizeof(clean)) : "none");
 }
 
+static void print_drain(struct kith_cli *c, struct kith_reply *r, struct kith_value member,
+			const char *indent)
+{
+	const bool is_drained = kith_reply_bool(member, "drained", false);
+	const char *reason = kith_reply_text(r, member, "drain_reason", "");
+	char until[KITH_DATE_SECOND], clean[LINE_MAX_LEN];
+
+	if (is_drained)
+		fprintf(c->out, "%s  drained       by an operator; answers omit its services\n", indent);
+	if (*kith_ask_drain_end(r, member, until) != '\0')
+		fprintf(c->out, "%s  drain %-7s %s\n", indent, is_drained ? "ends" : "ended", until);
+	if (*reason != '\0')
+		fprintf(c->out, "%s  drain reason  %s\n", indent, kith_clean(reason, clean, sizeof(clean)));
+}
+
 void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent)
 {
 	struct kith_value member = kith_reply_get(r->root, "member"), entry;
@@ -164,8 +179,7 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	if (!is_revoked && !kith_reply_bool(member, "self", false))
 		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : unseen,
 			strcmp(age, "-") != 0 ? " ago" : "");
-	if (kith_reply_bool(member, "drained", false))
-		fprintf(c->out, "%s  drained       by an operator; answers omit its services\n", indent);
+	print_drain(c, r, member, indent);
 	print_rights(c, r, member, indent);
 	fprintf(c->out, "%s  verdict       %s\n", indent,
 		kith_clean(kith_reply_text(r, r->root, "message", "?"), clean, sizeof(clean)));

@@ -92,10 +92,12 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	kith_table_init(&table, heads);
 	while (kith_value_next(&walk, &e)) {
 		char target[TEXT_BYTES], caller[TEXT_BYTES], reason[TEXT_BYTES];
-		const char *const cells[] = {
-			kith_reply_text(r, e, "at", ""), kith_reply_text(r, e, "node", ""),
-			describe_target(r, e, target),	 kith_reply_text(r, e, "event", ""),
-			describe_caller(r, e, caller),	 describe_reason(r, e, reason)};
+		const char *const cells[] = {kith_reply_text(r, e, "at", ""),
+					     kith_reply_text(r, e, "node", ""),
+					     describe_target(r, e, target),
+					     kith_event_word(c, kith_reply_text(r, e, "event", "")),
+					     describe_caller(r, e, caller),
+					     describe_reason(r, e, reason)};
 
 		kith_table_row(&table, KITH_COLOR_NONE, cells);
 	}

@@ -130,8 +130,8 @@ static void print_member(struct kith_cli *c, struct kith_reply *r, struct kith_v
 	}
 	kith_clean(detail(r, change, text, sizeof(text)), clean, sizeof(clean));
 	fprintf(c->out, "%.*s  %-16s  %s%-10s%s  %s\n", (int)strcspn(clock_of(c, at), "Z"),
-		clock_of(c, at), clean_node, kith_color(c, kith_status_color(to)), cause,
-		kith_color(c, KITH_COLOR_NONE), *clean != '\0' ? clean : "-");
+		clock_of(c, at), clean_node, kith_color(c, kith_status_color(to)),
+		kith_event_word(c, cause), kith_color(c, KITH_COLOR_NONE), *clean != '\0' ? clean : "-");
 }
 
 /* A kind that is of a later version is left out. */
