@@ -12,10 +12,12 @@ import signal
 import subprocess
 import sys
 
+import page_operations
 import page_scenes
 import page_sites
 from harness import check
 from page_browser import Browser
+from shifted import run
 
 
 def visit_big(browser, url):
@@ -52,11 +54,11 @@ def lose_instances(browser, directory):
     kith("web-1", "drain", "web", "--reason", "<b>new disk</b>")
     kith("web-2", "register", "web", "--port", "80", "--check-ttl", "1h")
     browser.shows("lost instances come first, although the host is healthy",
-                  r"/^\s*web has lost instances\s+web: 2 of 3 instances out/.test(document.body.innerText) && "
+                  r"/^\s*web has lost instances\s+web: 1 of 3 instances out/.test(document.body.innerText) && "
                   "by('summary').innerText.startsWith('web-1 in test is healthy')")
     browser.shows("each has its host and cause, as text",
-                  "['web-1: drained (<b>new disk</b>)', 'web-2: critical']"
-                  ".every(line => by('lost').innerText.includes(line))")
+                  "by('lost').innerText.includes('web-2: critical') && "
+                  "by('drains').innerText === 'web on web-1 is drained: <b>new disk</b>'")
     kith("web-2", "register", "queue", "--port", "81", "--check-ttl", "1h")
     browser.shows("a service without any instance leads",
                   r"/^\s*2 services have lost instances\s+queue: 1 of 1/.test(document.body.innerText)")
@@ -86,7 +88,7 @@ def override(browser, directory):
     kith("--weight", "7")
     browser.shows("an override is noted", "by('problems').innerText.includes('web is overridden: weight 7')")
     browser.look(toggle)
-    browser.shows("and marks its instance", r"/web-1 \S+ passing, overridden/.test(by('services').innerText)")
+    browser.shows("and marks its instance", r"/web-1 \S+ passing, weight 7 \(overridden\)/.test(by('services').innerText)")
     kith("--reset")
     browser.shows("until it is reset", "!document.body.innerText.includes('overridden')")
     browser.look(toggle)
@@ -172,4 +174,4 @@ def tell(url, own_pid, other_pid, big_url, directory):
 
 tell(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4], sys.argv[5])
 del sys.argv[1:]  # they would select scenes
-page_scenes.run_all()
+run(*page_scenes.SCENES, *page_operations.SCENES)

@@ -36,8 +36,8 @@ class Site:
         self.start()
         self.open(self.http)
 
-    def start(self):
-        self.first.start(options=(*FAST, "-o", "http.listen=" + self.http))
+    def start(self, *seeds):
+        self.first.start(*seeds, options=(*FAST, "-o", "http.listen=" + self.http))
 
     def open(self, address):
         self.browser.call("Page.navigate", url=f"http://{address}/")
@@ -143,7 +143,7 @@ def long_texts(site, browser):
     browser.shows("a tag and a note stay text",
                   "table()[0].startsWith('failed') && "
                   "row('first').cells[6].textContent.includes('<i>y') && "
-                  "by('lost').innerText.includes('<i>w') && !document.querySelector('i')")
+                  "by('drains').innerText.includes('<i>w') && !document.querySelector('i')")
     claim_fit(browser, 1024, 390)
 
 
@@ -238,9 +238,7 @@ def long_lists(site, browser):
     check("no zone is tinted red or amber", len(tints) == 30 and all(r < b for r, _, b in tints), tints)
 
 
-def run_all():
-    run(refused_filter, state_words, long_texts, phone, rows, long_lists)
-
+SCENES = refused_filter, state_words, long_texts, phone, rows, long_lists
 
 if __name__ == "__main__":
-    run_all()
+    run(*SCENES)

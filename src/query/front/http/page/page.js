@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: ISC */
-/*
- * Each turn of run() draws all PARTS, and a long poll then waits for the next change, five seconds at most.
- * An element lasts as long as its subject, so that nothing flickers.
- */
 "use strict";
 
 const LIMIT = 500, CHANGES = 50, EVIDENCE = 8, LOST = 5, CAUSES = 3, WAIT_MS = 5000, STALE_S = 12;
 const STATES = { /* by their look, the worst first */
 	bad: "isolated failed overdue unconfirmed quarantined critical ejected closed silent",
-	warn: "degraded suspect warning",
+	warn: "degraded suspect warning stale",
 	wait: "joining starting restarting alone leaving unknown",
 	ok: "healthy alive passing",
 	off: "left drained offline asleep replaced departed unreachable absent",
@@ -23,7 +19,7 @@ const REASONS = {
 const by = id => document.getElementById(id);
 let chosen = {}; /* the selected member; without an id, this host */
 
-/* --- elements -------------------------------------------------------------------------------- */
+/* --- elements --- */
 
 const SVG = new Set(["svg", "use", "g", "circle", "line", "polyline", "text"]);
 
@@ -74,14 +70,7 @@ function list(parent, items, key, create, fill = () => {}) {
 		focused.focus({preventScroll: true});
 }
 
-function groups(items, key) {
-	const all = new Map();
-	for (const item of items)
-		all.set(key(item), [...all.get(key(item)) || [], item]);
-	return all;
-}
-
-/* --- words ----------------------------------------------------------------------------------- */
+/* --- words --- */
 
 function span(ms) {
 	const s = ms / 1000;
@@ -92,6 +81,7 @@ const ago = ms => ms === null ? "never" : span(ms) + " ago";
 const trip = us => us < 995 ? (us / 1000).toFixed(2) + " ms" : us < 9950 ? (us / 1000).toFixed(1) + " ms"
 	: Math.round(us / 1000) + " ms";
 const clock = at => new Date(at).toLocaleTimeString([], {hour12: false});
+const short = name => name.length > 16 ? name.slice(0, 7) + "…" + name.slice(-8) : name;
 const count = (n, one) => `${n.toLocaleString("en")} ${one}${n === 1 ? "" : "s"}`;
 const part = (n, all, one) => `${n.toLocaleString("en")} of ${count(all, one)}`;
 const more = n => n > 0 ? `and ${n.toLocaleString("en")} more` : "";
@@ -105,14 +95,11 @@ const seen = m => m.self ? "" : m.restored ? "before the restart" : ago(m.seen_a
 /* An instance shares the word for its host's absence. A fault in a branch matters more than a missing path. */
 const cause = s => s.reason !== "unreachable" ? s.shown_state || s.reason : s.maintenance ? "drained"
 	: s.health === "critical" ? s.health : s.reason;
+const until = it => it.drained_until ? " until " + new Date(it.drained_until).toLocaleString([], {hour12: false}) : "";
+const drain = (it, reason) => joined(["drained" + until(it), reason], ": ");
 
-/* --- the map --------------------------------------------------------------------------------- */
-/*
- * One member lies in the middle, and each other as far out as the round trip between the two takes, on a
- * logarithmic scale. Those that are near each other lie in the same direction: of the four dimensions
- * that the coordinates have, the two in which their directions differ most. These are found from those of
- * the last time, so that the map never jumps.
- */
+/* --- the map --- */
+/* ../README.md explains its layout. */
 const REACH = 265, CORE = 62;
 let axes = [[1, 0, 0, 0], [0, 1, 0, 0]], spots = new Map();
 
@@ -124,13 +111,11 @@ const length = a => Math.hypot(...a);
 const mean1 = all => all.reduce((a, b) => a + b, 0) / all.length;
 const mean = all => scaled(all.reduce(plus, [0, 0, 0, 0]), 1 / (all.length || 1));
 
-/* As measured, where this host did, else as the coordinates tell. */
 function distance(m, origin) {
 	const a = m.coordinate, b = origin.coordinate;
 	return origin.self && m.rtt_us || length(minus(a.at_us, b.at_us)) + a.height_us + b.height_us;
 }
 
-/* Power iteration, each axis at right angles to the one before. Returns the middle of the points. */
 function turn(points) {
 	const middle = mean(points), centred = points.map(p => minus(p, middle));
 	for (let i = 0; i < 20; i++)
@@ -143,10 +128,9 @@ function turn(points) {
 	return middle;
 }
 
-/* 1, 2, 5, 10, ... from below the nearest to above the farthest, and of these at most five. */
 function scale(distances) {
 	const steps = [];
-	const low = Math.max(50, Math.min(...distances)), high = Math.max(4 * low, ...distances);
+	const low = Math.max(50, Math.min(1e6, ...distances)), high = Math.max(4 * low, ...distances);
 	for (let ten = 10; steps.length === 0 || steps.at(-1) < high; ten *= 10)
 		steps.push(...[1, 2, 5].map(n => n * ten));
 	const from = steps.findLastIndex(s => s <= low), to = steps.findIndex(s => s >= high);
@@ -156,8 +140,6 @@ function scale(distances) {
 	return {radius, rings: steps.filter((s, i) => i >= from && i <= to && (to - i) % every === 0)};
 }
 
-/* Where each wants to be. Its direction is that of its zone rather than its own, which wavers more; who was
- * not asked yet lies with its zone, or at the edge. */
 function aims(members, origin) {
 	const placed = members.filter(m => m.coordinate && m.id !== origin.id);
 	const {radius, rings} = scale(placed.map(m => distance(m, origin)));
@@ -165,7 +147,7 @@ function aims(members, origin) {
 		const way = minus(m.coordinate.at_us, origin.coordinate.at_us);
 		return scaled(way, 1 / (length(way) || 1));
 	};
-	const zones = groups(placed.filter(m => m.zone && m.zone !== origin.zone), m => m.zone);
+	const zones = Map.groupBy(placed.filter(m => m.zone && m.zone !== origin.zone), m => m.zone);
 	const centres = new Map([...zones].map(([z, its]) => [z, mean(its.map(towards))]));
 	const points = new Map(placed.map(m => [m, centres.has(m.zone)
 		? plus(scaled(towards(m), .15), scaled(centres.get(m.zone), .85)) : towards(m)]));
@@ -181,7 +163,6 @@ function aims(members, origin) {
 	return {all, rings: rings.map(us => ({us, r: radius(us)}))};
 }
 
-/* They make room for each other, from where they were. */
 function settle(all, width, height) {
 	const passes = Math.min(120, Math.ceil(4e6 / (all.length ** 2 + 1)));
 	for (const a of all)
@@ -207,10 +188,24 @@ function settle(all, width, height) {
 	spots = new Map(all.map(a => [a.m.id, [a.x, a.y]]));
 }
 
-const move = (element, x, y) => element.style.transform = `translate(${x.toFixed(1)}px, ${y.toFixed(1)}px)`;
+function move(element, x, y) {
+	element.style.transform = `translate(${x.toFixed(1)}px, ${y.toFixed(1)}px)`;
+	element.at = {x, y};
+}
+
+function thinOut() {
+	const shown = [], texts = ["dots", "names", "rings"].flatMap(id => [...by(id).querySelectorAll("text")].reverse());
+	for (const [text, a] of texts.map(t => [t, t.getBBox()]).filter(([, a]) => a.width)) {
+		const {x, y} = text.at || text.parentNode.at;
+		a.x += x, a.y += y;
+		if (!text.classList.toggle("covered", shown.some(b => a.x < b.x + b.width && b.x < a.x + a.width &&
+			Math.abs(a.y - b.y) < .8 * a.height)))
+			shown.push(a);
+	}
+}
 
 function drawZones(all) {
-	const zones = groups(all.filter(a => a.m.zone), a => a.m.zone), names = [...zones.keys()].sort();
+	const zones = Map.groupBy(all.filter(a => a.m.zone), a => a.m.zone), names = [...zones.keys()].sort();
 	list(by("zones"), names, z => z, () => make("g", {class: "area"}), (g, z) => {
 		/* Hues run from green to violet, because red and amber mean trouble. */
 		g.style.fill = `hsl(${150 + (60 + names.indexOf(z) * 71) % 115} var(--zone) var(--zone-light))`;
@@ -218,9 +213,9 @@ function drawZones(all) {
 	});
 	/* Its name takes the first free place on a spiral around the zone's middle. */
 	const taken = all.map(({x, y}) => ({x, y: y + 12, half: all.length > 40 ? 8 : 32}));
-	list(by("names"), names, z => z, z => make("text", {}, z), (text, z) => {
+	list(by("names"), names, z => z, z => make("text", {}, short(z)), (text, z) => {
 		const its = zones.get(z), x = mean1(its.map(a => a.x)), y = mean1(its.map(a => a.y));
-		const half = 5 * z.length, angle = Math.atan2(y, x);
+		const half = text.getBBox().width / 2, angle = Math.atan2(y, x);
 		const isFree = p => Math.abs(p.x) + half < 370 && Math.abs(p.y) < 285 &&
 			taken.every(t => Math.abs(t.x - p.x) > t.half + half || Math.abs(t.y - p.y) > 28);
 		const place = [...Array(500).keys()].map(i => ({half, x: x + (30 + i) * Math.cos(angle + i / 2),
@@ -230,7 +225,6 @@ function drawZones(all) {
 	});
 }
 
-/* Their numbers stand in a row, in that of twelve directions where most room is. */
 function drawRings(rings, all) {
 	const ways = [...Array(12).keys()].map(i => [Math.cos(i * Math.PI / 6), Math.sin(i * Math.PI / 6)]);
 	const room = ([x, y]) => Math.min(...rings.flatMap(({r}) => all.map(a => Math.hypot(x * r - a.x, y * r - a.y))));
@@ -243,8 +237,9 @@ function drawRings(rings, all) {
 }
 
 function drawMap(members, total, origin) {
-	by("where").hidden = !origin.coordinate || !members.some(m => m.coordinate && m.id !== origin.id);
-	if (by("where").hidden)
+	/* Once shown, the map stays, or a filter would move the page. */
+	by("where").hidden &&= !origin.coordinate || !members.some(m => m.coordinate && m.id !== origin.id);
+	if (by("where").hidden || !origin.coordinate)
 		return;
 	const isCrowd = members.length > 40, {all, rings} = aims(members, origin);
 	settle(all, isCrowd ? 17 : 64, isCrowd ? 17 : 32);
@@ -262,51 +257,54 @@ function drawMap(members, total, origin) {
 		g.children[0].setAttribute("x2", -x);
 		g.children[0].setAttribute("y2", -y);
 		g.children[2].setAttribute("href", "#" + look);
-		put(g.children[3], m.name);
+		put(g.children[3], short(m.name));
 		move(g, x, y);
 	});
+	thinOut();
 	put(by("caption"), worstOf(members.length, total, "member") +
 		`. Distance shows the round-trip time from ${origin.name}. Select a member to centre it.`);
 }
 
-/* --- the rest of the page -------------------------------------------------------------------- */
+/* --- the rest of the page --- */
 
 const problem = p => make("li", {class: p.note ? "wait" : "warn"},
 	(p.member ? p.member + ": " : "") + p.message, " ", ...p.hint ? [make("kbd", {}, p.hint)] : []);
 
-const elsewhere = c => c.elsewhere || 0;
-const excused = c => c.retired + elsewhere(c);
-const hasLost = c => c.failsOpen || c.usable + excused(c) < c.instances;
-const share = c => excused(c) === c.instances ? "absent" : c.failsOpen || c.usable + elsewhere(c) === 0 ? "critical"
-	: hasLost(c) || c.warning ? "warning" : "passing";
+const excused = c => c.retired + c.elsewhere;
+/* A drain is no loss. A service that fails open counts critical instances as usable, but has lost all. */
+const lostOf = c => c.fails_open ? c.instances : c.instances - c.usable - excused(c) - c.drained;
+const share = c => excused(c) === c.instances ? "absent"
+	: lostOf(c) ? c.fails_open || c.usable + c.elsewhere === 0 ? "critical" : "warning"
+	: c.warning || c.stale || c.doubtful || c.drained && !c.usable ? "warning" : "passing";
+const tally = (counts, ...keys) => keys.map(key => {
+	const n = counts.reduce((sum, c) => sum + (c[key] || 0), 0);
+	return n && `${n.toLocaleString("en")} ${key}`;
+});
 
-/* A service that fails open counts critical instances as usable, but has lost all. */
 async function askCounts(words) {
 	const {counts, total} = await ask("counts", words);
-	const {services} = await ask("services", {limit: LIMIT, filter: "state=critical"});
-	const open = new Set(services.filter(s => s.usable).map(s => s.name));
-	return {total, counts: counts.map(c => ({...c, failsOpen: open.has(c.name)}))};
+	return {total, counts: counts.map(c => ({elsewhere: 0, drained: 0, ...c}))};
 }
 
-/* Returns what several parts need. */
 async function askView() {
 	const status = await ask("status");
 	const services = status.sync.ready ? await askCounts() : {counts: [], total: 0};
-	const left = c => c.failsOpen ? 0 : c.usable / c.instances;
-	return {status, services, lost: services.counts.filter(hasLost).sort((a, b) => left(a) - left(b))};
+	const left = c => c.fails_open ? 0 : c.usable / c.instances;
+	return {status, services, lost: services.counts.filter(lostOf).sort((a, b) => left(a) - left(b))};
 }
 
 /* Lists the worst services, each with its hosts by cause. */
 async function drawLost({lost}) {
 	const worst = await Promise.all(lost.slice(0, LOST).map(async c => {
 		const {services} = await ask("services", {name: c.name, filter: "state!=passing state!=warning"});
-		const causes = groups(services.filter(s => !s.usable || c.failsOpen), s => {
-			const word = cause(s), detail = REASONS[word] || ["critical", "drained"].includes(word) && s.note;
+		const causes = Map.groupBy(services.filter(s => !s.usable || c.fails_open), s => {
+			const word = cause(s), detail = REASONS[word] || word === "critical" && s.note;
 			return detail ? `${word} (${detail})` : word;
 		});
 		causes.delete("unreachable");
-		return {c, lines: [c.failsOpen ? `${c.name}: no instance passes, so it fails open`
-			: `${c.name}: ${part(c.instances - c.usable - elsewhere(c), c.instances, "instance")} out`,
+		causes.delete("drained");
+		return {c, lines: [c.fails_open ? `${c.name}: no instance passes, so it fails open`
+			: `${c.name}: ${part(lostOf(c), c.instances, "instance")} out`,
 			...some([...causes].map(([why, its]) =>
 				`${some([...new Set(its.map(s => s.node))], CAUSES).join(", ")}: ${why}`), CAUSES)]};
 	}));
@@ -315,6 +313,14 @@ async function drawLost({lost}) {
 		list(ul, lines, line => line, line => make("li", {}, line));
 	});
 	put(by("more-lost"), more(lost.length - LOST));
+}
+
+async function drawDrains({services: {counts}}) {
+	const hosts = (await ask("members", {limit: LIMIT, filter: "state=drained,offline"})).members.filter(m => m.drained);
+	const {services = []} = counts.some(c => c.drained) && await ask("services", {limit: LIMIT, filter: "state=drained"});
+	put(by("drains"), [...some(hosts.map(m => `${m.name} is ${drain(m, m.drain_reason)}`), LOST),
+		...some(services.filter(s => !hosts.some(m => m.id === s.node_id))
+			.map(s => `${s.id} on ${s.node} is ${drain(s, s.note)}`), LOST)].join("\n"));
 }
 
 /* An isolated host cannot tell what the services have lost, so its own state stays first. */
@@ -327,7 +333,8 @@ function drawStatus({status: s, lost, services}) {
 	put(by("verdict"), subject + word, shape(word), subject, make("b", {class: lookOf(word)}, verdict));
 	put(by("summary"), joined([leads && host + s.state, s.message, count(alive, "member") + " alive",
 		asleep && `${asleep.toLocaleString("en")} asleep`, instances && part(instances - unusable, instances, "instance") +
-			(services.counts.some(elsewhere) ? " usable here" : " usable")], " · "));
+			(services.counts.some(c => c.elsewhere) ? " usable here" : " usable"),
+		...tally(services.counts, "warning", "stale", "doubtful")], " · "));
 	list(by("problems"), s.problems, p => p.code + p.member + p.message, problem);
 	put(by("seen"), `View from ${s.self.name}, kithd ${s.self.version}`);
 }
@@ -360,7 +367,8 @@ async function drawCard({self: me, sync}, choice) {
 	}
 	drawFacts(m.name, state(m), joined([message, hint], "\n"), {
 		State: (state(m) === "drained" ? m.state : state(m))
-			+ (m.reach === "none" || m.quarantined_ms ? "" : " for " + span(m.state_age_ms)) + (m.drained ? ", drained" : ""),
+			+ (m.reach === "none" || m.quarantined_ms ? "" : " for " + span(m.state_age_ms)),
+		Host: (m.drained || m.drained_until) && (m.drained ? "" : "was ") + drain(m, m.drain_reason),
 		Zone: m.zone, Address: m.addrs.join(" "), "Round trip": path(m), "Last seen": seen(m),
 		Certificate: "until " + m.certificate_not_after.slice(0, 10)}, why);
 	return m;
@@ -395,7 +403,7 @@ function withGlobs(text) {
 	}).join("\n");
 }
 
-/* Draws the table, the card and the map. A refused filter selects all members. */
+/* A refused filter selects all members. */
 async function drawMembers({status}) {
 	const bad = "state=suspect,failed,quarantined not state=asleep,offline,replaced,departed", choice = chosen;
 	const found = await askWorstFirst("members", {}, bad, withGlobs(by("filter").value)).catch(refusal);
@@ -415,12 +423,16 @@ async function drawMembers({status}) {
 async function drawInstances(ul, name) {
 	const {rows, total} = await askWorstFirst("services", {all: true, name}, "state!=passing");
 	list(ul, rows, s => s.node_id + s.id, () => make("li"), (li, s) => {
-		const word = s.usable ? s.health : cause(s);
-		const where = `${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${word}${s.overridden ? ", overridden" : ""} ${s.note}`;
+		const word = s.stale ? "stale" : cause(s);
+		const where = joined([`${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${word}`
+			+ (word === "drained" ? until(s) : ""), s.note,
+			s.weight_overridden ? `weight ${s.weight} (overridden)` : s.overridden && "overridden"], ", ");
 		put(li, where, shape(word), where);
 	});
 	put(ul.previousSibling, total > rows.length ? worstOf(rows.length, total, "instance") : "");
 }
+
+const opened = new Set(); /* names: a row goes while kithd restarts */
 
 /* kithd counts the instances, and lists only those of an opened service. */
 async function drawServices({services}) {
@@ -428,10 +440,14 @@ async function drawServices({services}) {
 	const text = by("search").value.trim();
 	const {counts, total} = text && services.total ? await askCounts({name: glob(text), lower_case: true}) : services;
 	put(by("found"), worstOf(counts.length, total, "service"));
-	list(by("services"), counts, c => c.name, c => make("details", {},
+	list(by("services"), counts, c => c.name, c => make("details", opened.has(c.name) ? {open: ""} : {},
 		make("summary", {}, make("b", {}, c.name), make("span")), make("p"), make("ul")), (details, c) => {
-		const text = joined([`${c.usable} of ${c.instances}`, c.failsOpen && "fails open",
-			c.warning && c.warning + " warning", c.elsewhere && c.elsewhere + " elsewhere"], ", ");
+		const text = joined([`${c.usable} of ${c.instances}`, c.fails_open && "fails open",
+			...tally([c], "warning", "stale", "doubtful", "drained", "elsewhere")], ", ");
+		details.ontoggle = () => {
+			opened[details.open ? "add" : "delete"](c.name);
+			hurry.abort();
+		};
 		put(details.querySelector("span"), text + share(c), text, " ", shape(share(c)));
 	});
 	for (const [name, details] of by("services").items)
@@ -448,12 +464,12 @@ function drawChanges(changes) {
 	news = [...changes.reverse(), ...news].slice(0, CHANGES);
 	by("news").hidden = news.length === 0;
 	list(by("changes"), news, c => c.index, c => dated(c.at, c.kind === "member"
-		? `${c.node} ${c.shown_state || c.cause}${c.by ? ", reported by " + c.by.name : ""}`
+		? `${c.node} ${c.shown_state || c.cause.replace("reaped", "forgotten")}${c.by ? ", reported by " + c.by.name : ""}`
 		: `${c.service} on ${c.node} ${c.change}${outcome(c)}`));
 	put(by("more-news"), more(newsCount - CHANGES));
 }
 
-/* --- lines ----------------------------------------------------------------------------------- */
+/* --- lines --- */
 
 const EVERY_MS = 5000, SAMPLES = 180;
 const RATE = "s"; /* for each second */
@@ -490,7 +506,7 @@ async function drawLines() {
 	});
 }
 
-/* --- turns ----------------------------------------------------------------------------------- */
+/* --- turns --- */
 
 let heard = performance.now(), hurry = new AbortController(), title = {verdict: "kith"};
 
@@ -520,10 +536,10 @@ async function askWorstFirst(call, words, bad, filter = "") {
 	return {total, rows: [...new Map([...worst, ...rows].map(r => [r.id + r.node_id, r])).values()].slice(0, LIMIT)};
 }
 
-const PARTS = [drawStatus, drawLost, drawServices, drawMembers, drawLines];
+const PARTS = [drawStatus, drawLost, drawDrains, drawServices, drawMembers, drawLines];
 const complaint = error => `This page may be out of date: ${error.message}`;
 
-/* A part that fails shows its error, and stops no other part. */
+/* A part that fails shows its error, and stops no other part. Returns whether any failed. */
 async function draw() {
 	const view = await askView(), errors = new Set();
 	for (const part of PARTS)
@@ -534,6 +550,7 @@ async function draw() {
 		}
 	put(by("errors"), [...errors].join("\n"));
 	drawAge();
+	return errors.size > 0;
 }
 
 function drawAge() {
@@ -549,9 +566,9 @@ async function run() {
 	for (let index = 0;;) {
 		const turn = hurry = new AbortController();
 		try {
-			await draw();
+			const wait_ms = await draw() ? 500 : WAIT_MS;
 			setTimeout(() => turn.abort(), 3 * WAIT_MS);
-			const answer = await ask("changes", {from: index, wait_ms: WAIT_MS}, turn.signal);
+			const answer = await ask("changes", {from: index, wait_ms}, turn.signal);
 			index = answer.index;
 			drawChanges(answer.changes);
 			await pause(250); /* where much happens, four turns a second are enough */
@@ -565,7 +582,6 @@ async function run() {
 }
 
 let typed;
-by("services").addEventListener("toggle", () => hurry.abort(), true);
 document.addEventListener("input", () => {
 	clearTimeout(typed);
 	typed = setTimeout(() => hurry.abort(), 250);
@@ -583,9 +599,11 @@ by("survey").addEventListener("click", async () => {
 			`Issuer ${g.issuer.slice(0, 8)}, ${g.certificate_left_s < 0 ? "expired"
 				: span(1000 * g.certificate_left_s) + " left"}: ` + g.members.map(m => m.name).join(" "))));
 	} catch (error) {
-		put(by("fleet"), error.message);
+		put(by("fleet"), "");
+		put(by(error instanceof TypeError ? "errors" : "fleet"), error.message); /* the next turn clears "errors" */
 	}
 });
 by("back").addEventListener("click", () => choose(null));
+onresize = thinOut;
 setInterval(drawAge, 1000);
 run();
