@@ -126,14 +126,10 @@ bool kith_override_take_out(const struct kith_offers *o, struct kith_definition 
 	const struct kith_definition *old = kith_offers_find(o, d->id);
 	const struct kith_override *v = kith_override_of(o, d->id);
 	struct kith_service_def def;
-	bool fits;
+	bool fits = true;
 
-	kith_definition_def(d, &def);
-	if (!kith_meta_has_mark(def.meta, KITH_META_HAS_OVERRIDE))
-		return true;
-	fits = kith_meta_put(d, kith_meta_fields[KITH_META_HAS_OVERRIDE].key, NULL);
 	if (old == NULL || v == NULL)
-		return fits;
+		return true;
 	kith_definition_def(old, &def);
 	for (const struct kith_edit *e = v->edits; e < v->edits + v->count; e++)
 		fits &= restore_pair(d, &def, e);

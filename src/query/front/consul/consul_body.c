@@ -243,6 +243,13 @@ static bool parse(struct judged *j)
 	       refuse(&j->g, STATUS_BAD, "Request decode failed: the definition is too large", "", "");
 }
 
+static bool is_copy(struct kith_value map)
+{
+	const char *key = kith_meta_fields[KITH_META_OVERRIDDEN].key;
+
+	return kith_value_is(kith_value_get(kith_value_get(map, "meta"), key), KITH_TREE_TEXT);
+}
+
 typedef bool (*write_fn)(struct reading *g, struct kith_value body);
 
 static bool read_with(write_fn write, struct kith_value body, const struct kith_offers *offers,
@@ -271,7 +278,7 @@ static bool read_with(write_fn write, struct kith_value body, const struct kith_
 		is_good = refuse(blame(&j.g, body, "TaggedAddresses"), STATUS_BAD, "Invalid service: ",
 				 "the meta and the tagged addresses are too large together; ",
 				 "shorten them");
-	if (is_good && !kith_override_take_out(offers, d))
+	if (is_good && is_copy(kith_tree_root(j.tree)) && !kith_override_take_out(offers, d))
 		is_good = refuse(blame(&j.g, body, "Meta"), STATUS_BAD, "Invalid service: ",
 				 "the tags and meta are too large without the override; ", "shorten them");
 	judged_fini(&j);
