@@ -262,6 +262,7 @@ static void a_restarted_observer_ends_the_role_too(void **)
 	struct cluster *c = with_stopped_primary();
 
 	cluster_run(c, 10 * S);
+	cluster_keep(c, OBSERVER);
 	cluster_crash(c, OBSERVER);
 	cluster_start(c, OBSERVER);
 	cluster_run(c, 10 * MS);

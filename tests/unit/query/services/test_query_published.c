@@ -121,6 +121,15 @@ static void bad_tag_checks_are_refused(void **state)
 	assert_null(kith_offers_find(offers, "db"));
 }
 
+static void a_role_states_its_interval_and_five_seconds_as_its_grace(void **)
+{
+	must_register("{'name':'db','checks':[" PRIMARY "]}");
+	assert_int_equal(kith_meta_get(record()->def.meta, KITH_META_ROLE_GRACE).len, 0);
+	run_check(KITH_SERVICE_PASSING);
+	assert_true(
+		kith_bytes_are(kith_meta_get(record()->def.meta, KITH_META_ROLE_GRACE), "15000"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -129,6 +138,7 @@ int main(void)
 		TEST(a_result_does_not_pass_to_another_tag),
 		TEST(a_standby_is_confirmed_and_keeps_its_interval),
 		TEST(a_tag_outlives_only_a_short_restart),
+		TEST(a_role_states_its_interval_and_five_seconds_as_its_grace),
 		TEST(the_size_is_checked_with_all_tags),
 		TEST(a_tag_without_room_holds_nothing_back),
 		TEST(bad_tag_checks_are_refused),
