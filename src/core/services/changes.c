@@ -47,12 +47,14 @@ static bool is_absent(const struct kith_peer *owner)
 static void report(struct kith_node *n, const struct kith_peer *owner, struct kith_service_entry *o,
 		   enum kith_service_change change)
 {
+	/* A program reads the restored services itself. */
+	const bool is_restored = change == KITH_SERVICE_ADDED && !kith_own_is_started(n);
+
 	n->catalogue->changes++;
 	if (is_absent(owner)) {
 		o->awaits_added |= change == KITH_SERVICE_ADDED;
 		o->awaits_event = true;
-	} else if (owner->status != KITH_STATUS_LEFT &&
-		   kith_own_is_started(n)) { /* a program reads the restored services itself */
+	} else if (owner->status != KITH_STATUS_LEFT && !is_restored) {
 		emit(n, owner, kith_offer_listed(o), change, false);
 	}
 }
