@@ -257,6 +257,35 @@ static void a_role_outlasts_a_short_restart(void **)
 	cluster_free(&c);
 }
 
+static bool lists_role(struct cluster *c, void *)
+{
+	struct kith_service s;
+
+	return kith_node_service(cluster_node(c, OBSERVER), &c->nodes[OWNER].mid,
+				 kith_bytes_of("db"), &s) == 0 &&
+	       kith_bytes_are(s.tags, with_role);
+}
+
+/* The program that registers the service may come late, or never. */
+static void an_ended_role_returns_only_with_a_new_record(void **)
+{
+	struct cluster *c = with_stopped_primary();
+	uint64_t syncs;
+
+	cluster_run(c, 10 * S);
+	cluster_start(c, OWNER);
+	kith_node_service_grace(cluster_node(c, OWNER), cluster_clock(c, OWNER), 30 * S);
+	cluster_join(c, OWNER, SEED);
+	assert_false(cluster_try_wait(c, 2 * S, lists_role, NULL));
+	syncs = CLUSTER_TOTAL(c, syncs);
+	cluster_run(c, 7 * S);
+	assert_int_equal(CLUSTER_TOTAL(c, syncs), syncs);
+	assert_false(cluster_try_wait(c, 15 * S, lists_role, NULL));
+	put_db(c, true, false);
+	cluster_wait(c, 2 * S, has_role, NULL, "the role");
+	cluster_free(&c);
+}
+
 static void a_restarted_observer_ends_the_role_too(void **)
 {
 	struct cluster *c = with_stopped_primary();
@@ -282,6 +311,7 @@ int main(void)
 		cmocka_unit_test(a_role_that_nothing_confirms_counts_after_ten_periods),
 		cmocka_unit_test(a_role_ends_after_the_grace_of_a_stop),
 		cmocka_unit_test(a_role_outlasts_a_short_restart),
+		cmocka_unit_test(an_ended_role_returns_only_with_a_new_record),
 		cmocka_unit_test(a_restarted_observer_ends_the_role_too),
 	};
 

@@ -122,18 +122,25 @@ static void await_services(struct kith_node *n, struct kith_peer *p)
 	const struct kith_service_entries *os = kith_catalogue_of(n, p);
 	const kith_us waited_us = n->now - p->ledger->roles.returned_at;
 	const kith_us left_us = WITHHELD_PERIODS * n->timing.period - waited_us;
-	bool is_waiting = false;
+	bool is_waiting = false, has_current = false;
 
 	for (uint32_t i = 0; i < os->count; i++) {
-		if (left_us <= 0 || !has_role(&os->table[i]))
-			kith_catalogue_withhold_roles(n, p, &os->table[i], false);
-		is_waiting |= os->table[i].withholds_roles;
+		struct kith_service_entry *o = &os->table[i];
+
+		if ((left_us <= 0 && !o->is_former) || !has_role(o))
+			kith_catalogue_withhold_roles(n, p, o, false);
+		is_waiting |= o->withholds_roles;
+		has_current |= o->withholds_roles && !o->is_former;
 	}
 	if (!is_waiting)
 		return;
+	if (left_us <= 0) { /* until the former records are replaced or expire */
+		kith_timer_set(n, &p->ledger->roles.timer, n->now + n->timing.period);
+		return;
+	}
 	if (!n->own->is_over)
 		fetch_withheld(n, p, os);
-	if (waited_us >= kith_rtt_timeout(n, p)) /* perhaps only TCP passes */
+	if (has_current && waited_us >= kith_rtt_timeout(n, p)) /* perhaps only TCP passes */
 		(void)kith_partner_try(n, p);
 	kith_timer_set(
 		n, &p->ledger->roles.timer,

@@ -8,7 +8,8 @@
  * After ten periods the usual repair has run, and the roles count in any case.
  *
  * A stopped member checks nothing, so each role ends after the grace in its record. Once the member
- * is back, those roles wait for its services in the same way.
+ * is back, those roles wait for its services in the same way, but a record of the stopped process
+ * never gets its role again.
  */
 #ifndef KITH_CORE_ROLES_H
 #define KITH_CORE_ROLES_H
