@@ -189,6 +189,39 @@ static void a_newcomer_misses_nothing(void **state)
 	cluster_free(&c);
 }
 
+static void fail_and_forget(struct cluster *c, uint32_t gone)
+{
+	cluster_power_off(c, gone);
+	cluster_run(c, 90 * S);
+	for (uint32_t i = 0; i < c->count; i++)
+		if (cluster_is_running(c, i))
+			assert_int_equal(cluster_forget(c, i, gone), 0);
+}
+
+/* kithd forgets each replaced host of an autoscaling group, so every generation has other tombs. */
+static void newcomers_between_forgotten_members_cause_no_syncs(void **)
+{
+	enum { FIRST = 7, NEWCOMERS = 3 };
+	struct cluster *c = story_new(FIRST + NEWCOMERS, 16603);
+	uint64_t syncs;
+
+	for (uint32_t i = 0; i < FIRST; i++)
+		cluster_start(c, i);
+	for (uint32_t i = 1; i < FIRST; i++)
+		cluster_join(c, i, HERE);
+	cluster_run(c, 40 * S);
+	for (uint32_t i = 0; i < NEWCOMERS; i++) {
+		fail_and_forget(c, 1 + i);
+		cluster_start(c, FIRST + i);
+		cluster_join(c, FIRST + i, HERE);
+		cluster_run(c, 60 * S);
+	}
+	syncs = CLUSTER_TOTAL(c, syncs);
+	cluster_run(c, 600 * S);
+	assert_int_equal(CLUSTER_TOTAL(c, syncs) - syncs, 0);
+	cluster_free(&c);
+}
+
 /* A third of the members failed: who forgets them is no longer in doubt of itself. */
 static void isolation_ends_with_the_forgotten(void **state)
 {
@@ -221,6 +254,7 @@ int main(void)
 		cmocka_unit_test(the_living_are_not_forgotten),
 		cmocka_unit_test(in_the_end_all_have_forgotten),
 		cmocka_unit_test(a_newcomer_misses_nothing),
+		cmocka_unit_test(newcomers_between_forgotten_members_cause_no_syncs),
 		cmocka_unit_test(isolation_ends_with_the_forgotten),
 	};
 

@@ -93,6 +93,45 @@ void kith_peers_bare_root(const struct kith_node *n, uint8_t root[8])
 	kith_peers_digest(bare_sum(n), bare_count(n), root);
 }
 
+enum { GENERATIONS_MAX = 64 }; /* bounds the work for each root that differs */
+
+/* Returns how many tombs that count it has put into `newest`, the latest failure first. */
+static uint32_t newest_tombs(const struct kith_tombs *ts,
+			     const struct kith_tomb *newest[GENERATIONS_MAX + 1])
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = ts->count; i-- > 0;) {
+		const struct kith_tomb *t = &ts->table[i];
+		uint32_t at = count;
+
+		if (!t->counts)
+			continue;
+		for (; at > 0 && newest[at - 1]->counts_until < t->counts_until; at--)
+			newest[at] = newest[at - 1];
+		newest[at] = t;
+		count += count < GENERATIONS_MAX;
+	}
+	return count;
+}
+
+bool kith_peers_is_later_root(const struct kith_node *n, const uint8_t root[8])
+{
+	const struct kith_tomb *newest[GENERATIONS_MAX + 1];
+	const uint32_t count = newest_tombs(n->tombs, newest);
+	uint64_t sum = bare_sum(n);
+
+	for (uint32_t i = 0;; sum += newest[i++]->leaf) {
+		uint8_t digest[8];
+
+		kith_peers_digest(sum, bare_count(n) + i, digest);
+		if (memcmp(digest, root, sizeof(digest)) == 0)
+			return true;
+		if (i == count)
+			return false;
+	}
+}
+
 void kith_peers_make_root(struct kith_node *n, uint8_t root[8])
 {
 	struct kith_root *r = &n->peers->root;
