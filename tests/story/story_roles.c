@@ -286,6 +286,30 @@ static void an_ended_role_returns_only_with_a_new_record(void **)
 	cluster_free(&c);
 }
 
+static void an_ended_role_stays_ended_when_a_longer_grace_is_over(void **)
+{
+	struct cluster *c = story_joined(HOSTS, 1);
+	const struct kith_service_def slow = {
+		.name = "queue",
+		.port = 5672,
+		.weight = 1,
+		.tags = kith_bytes_of(with_role),
+		.meta = kith_bytes_of("\x82\xb1kith-checked-tags\xa7primary"
+				      "\xb2kith-role-grace-ms\xa5"
+				      "35000")};
+
+	assert_int_equal(
+		kith_node_service_put(cluster_node(c, OWNER), cluster_clock(c, OWNER), &slow), 0);
+	put_db(c, true, false);
+	cluster_wait_equal_roots(c, 5 * S);
+	assert_int_equal(cluster_announce_restart(c, OWNER, 30), 0);
+	cluster_run(c, 1 * S);
+	cluster_crash(c, OWNER);
+	cluster_wait(c, 6 * S, lacks_role, NULL, "the end of the role");
+	assert_false(cluster_try_wait(c, 60 * S, has_role, NULL));
+	cluster_free(&c);
+}
+
 static void a_restarted_observer_ends_the_role_too(void **)
 {
 	struct cluster *c = with_stopped_primary();
@@ -312,6 +336,7 @@ int main(void)
 		cmocka_unit_test(a_role_ends_after_the_grace_of_a_stop),
 		cmocka_unit_test(a_role_outlasts_a_short_restart),
 		cmocka_unit_test(an_ended_role_returns_only_with_a_new_record),
+		cmocka_unit_test(an_ended_role_stays_ended_when_a_longer_grace_is_over),
 		cmocka_unit_test(a_restarted_observer_ends_the_role_too),
 	};
 

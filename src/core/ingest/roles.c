@@ -151,7 +151,7 @@ void kith_roles_on_timer(struct kith_node *n, void *owner)
 {
 	struct kith_peer *p = owner;
 
-	if (p->status == KITH_STATUS_RESTARTING)
+	if (p->record->body.state == KITH_MEMBER_RESTARTING) /* also once it is overdue */
 		end_roles_after_grace(n, p);
 	else
 		await_services(n, p);
