@@ -133,6 +133,7 @@ if HAVE_DNS
 unit_tests += \
 	%D%/query/front/dns/test_query_dns \
 	%D%/query/front/dns/test_query_dns_memo \
+	%D%/query/front/dns/test_query_dns_pick \
 	%D%/query/front/dns/test_query_dns_message \
 	%D%/query/front/dns/test_query_dns_peers
 
@@ -140,6 +141,7 @@ dns_ldadd = libkith_dnsclient.la $(dns_libs) $(query_ldadd)
 tests_unit_query_front_dns_test_query_dns_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_ranked_at
 tests_unit_query_front_dns_test_query_dns_memo_LDADD = $(dns_ldadd)
+tests_unit_query_front_dns_test_query_dns_pick_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_message_LDADD = $(dns_ldadd)
 tests_unit_query_front_dns_test_query_dns_peers_LDADD = $(dns_ldadd)
 

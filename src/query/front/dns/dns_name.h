@@ -3,7 +3,7 @@
  * query/front/dns/dns_name.h: names of the DNS in wire form (labels, each behind its length, and an
  * empty one at the end), and what one that was asked for means: node, service, address or nothing.
  *
- *	a domain of ours:	NODE.node[.ZONE]	[TAG.]SERVICE.service[.ZONE]
+ *	a domain of ours:	NODE.node[.ZONE]	[TAG.]...SERVICE.service[.ZONE]
  *				_SERVICE._TAG[.service][.ZONE]	HEX.addr[.ZONE]	ns	ZONE
  *				LIST.query	_LIST._tcp.query
  *	the reverse trees:	4.3.2.1.in-addr.arpa	... .ip6.arpa

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: ISC */
+/* Which instances a name selects by its tags, and which address an answer begins with. */
+#include "support/dns_world.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+static struct dns_world w;
+static struct kith_service *db[3]; /* at 10.0.0.1 to 10.0.0.3 */
+
+static int set_up(void **)
+{
+	dns_world_init(&w);
+	db[0] = fake_node_offer(w.node, w.n1, "db", 1);
+	db[1] = fake_node_offer(w.node, w.n2, "db", 1);
+	db[2] = fake_node_offer(w.node, w.n3, "db", 1);
+	return 0;
+}
+
+static int tear_down(void **)
+{
+	dns_world_fini(&w);
+	return 0;
+}
+
+static const char *answer(const char *tags)
+{
+	char name[256];
+
+	snprintf(name, sizeof(name), "%s.db.service.consul", tags);
+	return dns_world_told(&w, name, DNS_A);
+}
+
+static void names_only(const char *tags, const char *address)
+{
+	assert_int_equal(strncmp(answer(tags), "NOERROR aa: A ", 14), 0);
+	assert_string_equal(answer(tags) + 14, address);
+}
+
+static bool is_empty_parent(const char *tags)
+{
+	return strstr(answer(tags), "NOERROR") != NULL && strstr(answer(tags), ": A ") == NULL;
+}
+
+static void a_name_holds_several_tags(void **)
+{
+	db[0]->tags = DNS_MSGPACK("\x93\xA7primary\xA4prod\xA5v1.2x");
+	db[1]->tags = DNS_MSGPACK("\x92\xA7primary\xA4test");
+	db[2]->tags = DNS_MSGPACK("\x91\xA4prod");
+	names_only("primary.prod", "10.0.0.1");
+	names_only("PROD.primary", "10.0.0.1");
+	names_only("test.primary", "10.0.0.2");
+	names_only("prod.v1.2x.primary", "10.0.0.1");
+	assert_true(is_empty_parent("2x.primary"));
+	assert_non_null(strstr(answer("test.prod"), "NXDOMAIN"));
+	assert_non_null(strstr(answer("v1.primary"), "NXDOMAIN"));
+	assert_non_null(strstr(answer("mary.prod"), "NXDOMAIN"));
+}
+
+static void a_tag_with_a_dot_keeps_its_name(void **)
+{
+	db[0]->tags = DNS_MSGPACK("\x93\xA1x\xA1y\xA1z");
+	db[1]->tags = DNS_MSGPACK("\x91\xA3x.y");
+	names_only("x.y", "10.0.0.2");
+	names_only("y.x", "10.0.0.1");
+	db[1]->health = KITH_SERVICE_CRITICAL;
+	names_only("z.x.y", "10.0.0.1");
+	assert_true(is_empty_parent("x.y"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_name_holds_several_tags, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_tag_with_a_dot_keeps_its_name, set_up, tear_down),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
