@@ -186,7 +186,7 @@ static void a_cut_answer_draws_a_fair_subset_and_no_more(void **state)
 }
 
 /* Host 1 has three light instances, host 2 a heavy one, and host 3 one of weight 0. */
-static void each_instance_with_a_weight_has_one_share(void **state)
+static void the_instances_of_one_address_add_their_weights(void **state)
 {
 	uint8_t hosts[MANY] = {0};
 	unsigned firsts = 0;
@@ -202,7 +202,7 @@ static void each_instance_with_a_weight_has_one_share(void **state)
 		assert_int_equal(hosts[0] + hosts[1], 1 + 2);
 		firsts += hosts[0] == 1;
 	}
-	assert_in_range(firsts, 2860, 3140);
+	assert_in_range(firsts, 63, 170); /* 3 in 103, within five standard deviations */
 	close_world();
 }
 
@@ -235,7 +235,7 @@ int main(void)
 		cmocka_unit_test(kept_answers_equal_fresh_ones),
 		cmocka_unit_test(each_order_is_equally_likely_after_each_other),
 		cmocka_unit_test(a_cut_answer_draws_a_fair_subset_and_no_more),
-		cmocka_unit_test(each_instance_with_a_weight_has_one_share),
+		cmocka_unit_test(the_instances_of_one_address_add_their_weights),
 		cmocka_unit_test(distinct_queries_take_bounded_memory),
 	};
 

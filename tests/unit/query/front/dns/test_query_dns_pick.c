@@ -73,11 +73,72 @@ static void a_tag_with_a_dot_keeps_its_name(void **)
 	assert_true(is_empty_parent("x.y"));
 }
 
+enum {
+	DRAWS = 4200,
+	FIRST_ADDRESS_AT = 12 + 23 + 12
+}; /* the header, the question, a record's head */
+
+/* Asserts how many answers begin with each instance, within five standard deviations. */
+static void shares_are(const unsigned expected[3], unsigned addresses)
+{
+	unsigned counts[3] = {};
+
+	for (int i = 0; i < DRAWS; i++) {
+		const struct kith_bytes bytes = dns_world_answer(&w, "db.service.consul", DNS_A);
+
+		assert_int_equal(dns_count(bytes, 1), addresses);
+		assert_in_range(bytes.p[FIRST_ADDRESS_AT + 3], 1, 3);
+		counts[bytes.p[FIRST_ADDRESS_AT + 3] - 1]++;
+	}
+	for (int i = 0; i < 3; i++) {
+		const int off = (int)counts[i] - (int)expected[i];
+
+		if ((unsigned)(off * off) > 25 * expected[i] * (DRAWS - expected[i]) / DRAWS)
+			fail_msg("instance %d is first in %u answers, not %u", i, counts[i],
+				 expected[i]);
+	}
+}
+
+static void the_first_address_is_drawn_by_weight(void **)
+{
+	shares_are((const unsigned[]){1400, 1400, 1400}, 3);
+	db[0]->weight = db[1]->weight = 2560;
+	db[2]->weight = 256;
+	shares_are((const unsigned[]){2000, 2000, 200}, 3);
+	w.config.max_addrs = 1;
+	dns_world_set(&w);
+	shares_are((const unsigned[]){2000, 2000, 200}, 1);
+}
+
+static void an_instance_of_another_family_leaves_the_shares_in_proportion(void **)
+{
+	db[0]->weight = 1000;
+	db[0]->addrs = DNS_MSGPACK("\x91\xAB"
+				   "2001:db8::1");
+	db[1]->weight = 20;
+	shares_are((const unsigned[]){0, 4000, 200}, 2);
+}
+
+static void a_suspected_instance_stays_last_whatever_its_weight(void **)
+{
+	db[0]->weight = 3;
+	db[1]->weight = 1000;
+	db[1]->status = w.n2->status = KITH_STATUS_SUSPECT;
+	shares_are((const unsigned[]){3150, 0, 1050}, 3);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_name_holds_several_tags, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_tag_with_a_dot_keeps_its_name, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(the_first_address_is_drawn_by_weight, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(
+			an_instance_of_another_family_leaves_the_shares_in_proportion, set_up,
+			tear_down),
+		cmocka_unit_test_setup_teardown(a_suspected_instance_stays_last_whatever_its_weight,
+						set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
