@@ -15,9 +15,20 @@ static char *cut_at(char **rest, const char *separator)
 	return start;
 }
 
-static void read_word(const char *word, struct kith_fetch_request *r)
+/* Replaces pairs of hexadecimal digits with their bytes. */
+static const char *decode(char *text)
 {
-	static const char name[] = "name=";
+	size_t len = 0;
+
+	for (const char *p = text; p[0] != '\0' && p[1] != '\0'; p += 2)
+		text[len++] = (char)strtoul((const char[]){p[0], p[1], '\0'}, NULL, 16);
+	text[len] = '\0';
+	return text;
+}
+
+static void read_word(char *word, struct kith_fetch_request *r)
+{
+	static const char name[] = "name=", contains[] = "contains=";
 
 	if (strcmp(word, "grpc") == 0)
 		r->kind = KITH_FETCH_GRPC;
@@ -29,6 +40,8 @@ static void read_word(const char *word, struct kith_fetch_request *r)
 		r->stays_on_machine = true;
 	else if (strncmp(word, name, sizeof name - 1) == 0)
 		r->tls_name = word + sizeof name - 1;
+	else if (strncmp(word, contains, sizeof contains - 1) == 0)
+		r->contains = decode(word + sizeof contains - 1);
 }
 
 bool kith_fetch_request_parse(char *packet, struct kith_fetch_request *r)
@@ -36,7 +49,8 @@ bool kith_fetch_request_parse(char *packet, struct kith_fetch_request *r)
 	char *head = cut_at(&packet, "\n\n");
 	char *line = cut_at(&head, "\n");
 
-	*r = (struct kith_fetch_request){.tls_name = "", .headers = head, .body = packet};
+	*r = (struct kith_fetch_request){
+		.tls_name = "", .contains = "", .headers = head, .body = packet};
 	r->token = strtoull(cut_at(&line, " "), NULL, 10);
 	r->timeout_ms = strtol(cut_at(&line, " "), NULL, 10);
 	r->is_insecure = strcmp(cut_at(&line, " "), "1") == 0;

@@ -13,7 +13,7 @@ struct kith_fetch_request {
 	long timeout_ms;
 	enum kith_fetch_kind kind;
 	bool is_insecure, ignores_redirects, stays_on_machine;
-	const char *method, *url, *tls_name, *body;
+	const char *method, *url, *tls_name, *body, *contains;
 	const char *headers; /* lines */
 };
 

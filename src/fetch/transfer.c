@@ -109,6 +109,7 @@ static size_t on_body(char *p, size_t size, size_t count, void *ctx)
 	struct kith_transfer *t = ctx;
 
 	add(t, p, size * count);
+	kith_search_feed(&t->search, p, size * count);
 	t->body_bytes += size * count;
 	if (t->request.kind == KITH_FETCH_GRPC ? t->is_full : t->body_bytes > BODY_BYTES_MAX)
 		return 0;
@@ -333,6 +334,7 @@ static void forget_request(struct kith_transfer *t)
 	t->easy = NULL;
 	t->headers = t->connect_to = NULL;
 	t->len = t->body_bytes = 0;
+	t->search = (struct kith_search){.text = t->request.contains};
 	t->head_ms = 0;
 	t->is_full = t->is_resolved = t->refused_machine = false;
 }
@@ -475,7 +477,7 @@ bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 	if (t->request.kind == KITH_FETCH_GRPC &&
 	    (code == CURLE_GOT_NOTHING || code == CURLE_HTTP2))
 		return conclude_failure(t, code, " (does the port serve gRPC?)");
-	/* The status of an HTTP response decides, whatever happens to its body. */
+	/* The status of an HTTP response and the search decide, whatever happens to the body. */
 	if (code != CURLE_OK && t->head_ms == 0 && !(code == CURLE_WRITE_ERROR && t->is_full))
 		return conclude_failure(t, code, "");
 	if (t->request.kind == KITH_FETCH_HANDSHAKE)
@@ -484,6 +486,8 @@ bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 		return conclude_grpc(t, t->status);
 	if (t->status == KITH_FETCH_SKIPPED)
 		t->status = 0;
+	if (!kith_search_is_found(&t->search))
+		t->status += KITH_FETCH_LACKS_TEXT;
 	return false;
 }
 
@@ -507,7 +511,8 @@ bool kith_transfer_watch(struct kith_transfer *t, CURLM *multi, int64_t now_ms, 
 	 * Counting them would let a busy kith-check excuse a service that hangs. */
 	if (lag_ms > brief_ms)
 		t->lost_ms += lag_ms < age_ms ? lag_ms : age_ms;
-	if (t->head_ms != 0 && now_ms - t->head_ms >= BODY_WAIT_MS)
+	if (t->head_ms != 0 && now_ms - t->head_ms >= BODY_WAIT_MS &&
+	    kith_search_is_over(&t->search))
 		return kith_transfer_end(t, multi, CURLE_OK);
 	/* The body of a redirect must leave time for the next request. */
 	if (is_redirect(t) && now_ms - t->head_ms >= brief_ms)

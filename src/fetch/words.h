@@ -17,6 +17,7 @@
  *	handshake      only connect with TLS; STATUS is 200 on success
  *	no-redirects   a redirect is the answer
  *	same-machine   a redirect to another machine fails
+ *	contains=HEX   STATUS is KITH_FETCH_LACKS_TEXT more unless the body has these bytes
  *	name=HOST      the server name that TLS sends and verifies
  *
  * TOKEN is kithd's, in decimal digits. When the socket closes, kith-check ends.
@@ -29,6 +30,7 @@
 
 enum {
 	KITH_FETCH_SKIPPED = 1, /* STATUS: kith-check lacked the resources or the time to ask */
+	KITH_FETCH_LACKS_TEXT = 1000, /* an HTTP status has three digits */
 	KITH_FETCH_REQUEST_MAX = 16384,
 	KITH_FETCH_TEXT_MAX = 4096,
 	KITH_FETCH_PACKET_MAX = KITH_FETCH_TEXT_MAX + 64

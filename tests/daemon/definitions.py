@@ -27,8 +27,8 @@ SEEN_HEADERS = "Host", "Authorization", "Content-Type", "X-Api-Key"
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
-    """/CODE?to=URL redirects, /hops/N redirects N times, and all else describes the request.
-    The header Cut truncates the body of a redirect."""
+    """/CODE?to=URL redirects, /hops/N redirects N times, /pad/N has a text after N bytes, and all else
+    describes the request. The header Cut truncates the body of a redirect."""
 
     def answer(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
@@ -38,7 +38,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Location", urllib.parse.unquote(query) or str(hops - 1))
         seen = json.dumps({"method": self.command, "path": path[:40], "body": body[:40], **{
             name: self.headers.get(name, "")[-40:] for name in SEEN_HEADERS}})
-        self.send_header("Content-Length", str(len(seen) + ("Cut" in self.headers and bool(query))))
+        if path.startswith("/pad/"):
+            seen = "-" * int(path[5:]) + "é-marks-the-end"
+        self.send_header("Content-Length", str(len(seen.encode()) + ("Cut" in self.headers and bool(query))))
         self.end_headers()
         self.wfile.write(seen.encode())
 
@@ -175,6 +177,28 @@ def http_sends_a_body_and_follows_redirects(w):
               '"Authorization": ""'))
 
 
+def http_checks_name_their_codes_and_a_text(w):
+    url, lack = f"http://{w.plain}", "^the response lacks the expected text\nHTTP/1.0 200"
+    w.expect(({"HTTP": f"{url}/401?to=/", "Codes": "200-299, 401"}, "passing", "401"),
+             ({"HTTP": url, "Codes": "204"}, "critical", "200"),
+             ({"HTTP": f"{url}/429?to=/", "Codes": "204"}, "warning", "429"),
+             ({"HTTP": f"{url}/429?to=/", "Codes": "429"}, "passing", "429"),
+             ({"HTTP": f"{url}/302?to=/500%3Fto=/", "Codes": "302"}, "passing", "302"),
+             ({"HTTP": url, "Contains": '"method": "GET"'}, "passing", "200"),
+             ({"HTTP": url, "Contains": "get"}, "critical", lack),
+             ({"HTTP": f"{url}/500?to=/", "Contains": "GET"}, "critical", "^HTTP/1.0 500"),
+             ({"HTTP": f"{url}/429?to=/", "Contains": "none"}, "warning", "^HTTP/1.0 429"),
+             ({"HTTP": f"{url}/302?to=/end", "Contains": "/302"}, "critical", lack),
+             ({"HTTP": f"{url}/pad/16380", "Contains": "-é-marks-the-end"}, "passing", "200"),
+             ({"HTTP": f"{url}/pad/1000000", "Contains": "the-end"}, "passing", "200"),
+             ({"HTTP": f"{url}/pad/1048576", "Contains": "the-end"}, "critical", lack))
+    for bad in {"Codes": "2xx"}, {"Codes": "200,"}, {"Codes": "300-200"}, {"Contains": "x", "Method": "HEAD"}:
+        refusal = w.put(REGISTER, {"Name": "bad", "Check": {"HTTP": url, "Interval": "1h", **bad}}, 400)
+        assert f"'{next(iter(bad)).lower()}' of a check" in refusal, refusal
+    assert "--check-codes" in w.kith("register", "bad", "--check-http", url, "--check-codes", "99", code=2)
+    assert "bad" not in w.kithd.json("/v1/agent/services")
+
+
 def a_role_check_follows_redirects_only_on_its_machine(w):
     if not os.path.exists(os.environ["KITH_CHECK"]):
         raise Skip("by design: kith is built without libcurl")
@@ -202,7 +226,8 @@ def targets_have_the_spellings_of_go(w):
 def flags_and_settings_define_the_same(w):
     fields = {"warning-weight": "3", "check.tcp": "1", "check.http": "https://127.0.0.1:1/",
               "check.ttl": "30d", "check.grpc": "1/a.B", "check.body": "{}", "check.no-redirects": "",
-              "check.tls": "", "check.tls-name": NAME, "check.initial": "warning", "check.failures": "9"}
+              "check.tls": "", "check.tls-name": NAME, "check.initial": "warning", "check.failures": "9",
+              "check.codes": "200,401", "check.contains": "up"}
 
     def read():
         until(lambda: w.kithd.json("/kith/v1/services?name=both")["services"])
@@ -213,7 +238,7 @@ def flags_and_settings_define_the_same(w):
     w.kith("register", "both", *(f"--{key.replace('.', '-')}={value}".rstrip("=")
                                  for key, value in fields.items()))
     weight, checks = by_flags = read()
-    assert weight == 3
+    assert weight == 3 and (checks[1]["codes"], checks[1]["contains"]) == ("200,401", "up")
     assert [(c["kind"], c.get("tls"), c.get("body"), c.get("tls_name")) for c in checks] == [
         ("tcp", True, None, NAME), ("http", None, "{}", NAME), ("ttl", None, None, None),
         ("grpc", True, None, NAME)], by_flags
@@ -492,7 +517,7 @@ def a_large_import_replays_as_done(w):
 
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, a_role_check_follows_redirects_only_on_its_machine,
-         targets_have_the_spellings_of_go,
+         http_checks_name_their_codes_and_a_text, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
          a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported,
          files_are_registered_in_each_style, one_bad_file_changes_nothing,

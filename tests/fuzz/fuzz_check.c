@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: ISC */
-/* The small parsers around a health check: its target, kith-check's request, gRPC's response, its
- * note, and the weights in a peer's meta. */
+/* The small parsers around a health check: its target and codes, kith-check's request, the
+ * responses, its note, and the weights in a peer's meta. */
 #include "base/check.h"
 #include "base/text.h"
 #include "directory/weights.h"
 #include "fetch/grpc.h"
 #include "fetch/request.h"
+#include "fetch/search.h"
 #include "query/codec/limits.h"
 #include "query/services/check.h"
+#include "query/services/check_codes.h"
 #include "query/services/check_target.h"
 
 #include <string.h>
@@ -38,6 +40,24 @@ static void read_weights(const uint8_t *data, size_t size)
 			      (struct kith_weights){1, 1});
 }
 
+/* The first line is the text, and the rest is the body. The size of the pieces must not matter. */
+static void search(const char *input)
+{
+	const size_t len = strcspn(input, "\n");
+	char text[KITH_CHECK_CONTAINS_MAX + 1] = "";
+	struct kith_search s = {.text = text};
+	const char *body = input + len;
+
+	memcpy(text, input, len < sizeof(text) ? len : sizeof(text) - 1);
+	for (const char *p = body; *p != '\0';) {
+		const size_t piece = strnlen(p, 1 + (size_t)3 * (uint8_t)*p);
+
+		kith_search_feed(&s, p, piece);
+		p += piece;
+	}
+	KITH_ASSERT(kith_search_is_found(&s) == (strstr(body, text) != NULL));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char text[KITH_CHECK_TARGET_MAX + 1] = "", line[16], note[KITH_SERVICE_NOTE_MAX + 1];
@@ -51,6 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	kith_check_note(note, text);
 	KITH_ASSERT(kith_text_is_line(note, strlen(note)));
 	KITH_ASSERT(text[0] != 'H' || strlen(note) <= strcspn(text, "\n")); /* no HTTP body */
+	KITH_ASSERT(kith_codes_are_valid(text) == kith_codes_overlap(text, 200, 599));
+	search(text);
 	read_weights(data, size);
 	(void)kith_grpc_health_name(kith_grpc_read_response(data, size));
 	/* A request is a well-formed message without a status. */

@@ -93,7 +93,8 @@ tests_fuzz_fuzz_services_LDADD = libkith_query.la libkith_json.la libkith_fakeno
 EXTRA_DIST += %D%/fuzz_services.in %D%/fuzz_services.repro
 
 fuzz_programs += %D%/fuzz_check
-tests_fuzz_fuzz_check_SOURCES = %D%/fuzz_check.c src/fetch/grpc.c src/fetch/request.c
+tests_fuzz_fuzz_check_SOURCES = %D%/fuzz_check.c src/fetch/grpc.c src/fetch/request.c src/fetch/search.c
+tests_fuzz_fuzz_check_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
 tests_fuzz_fuzz_check_LDADD = libkith_query.la libkith_json.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_check.in %D%/fuzz_check.repro
 

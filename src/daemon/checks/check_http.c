@@ -10,6 +10,7 @@
 #include "daemon/checks/spawn.h"
 #include "fetch/words.h"
 #include "host/clock.h"
+#include "query/services/check_codes.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -67,11 +68,14 @@ static void write_request(struct kith_text *t, uint64_t token, const struct kith
 	write_url(t, check);
 	if (check->kind != KITH_CHECK_HTTP)
 		kith_text_str(t, check->kind == KITH_CHECK_GRPC ? " grpc" : " handshake");
-	if (check->ignores_redirects)
+	if (check->ignores_redirects || kith_codes_overlap(check->codes, 300, 399))
 		kith_text_str(t, " no-redirects");
 	/* A standby may redirect to the primary, whose answer would then give it the role. */
 	if (kith_check_sets_tag(check))
 		kith_text_str(t, " same-machine");
+	if (check->contains[0] != '\0')
+		kith_text_str(t, " contains=");
+	kith_text_hex(t, (const uint8_t *)check->contains, strlen(check->contains));
 	if (check->tls_name[0] != '\0')
 		kith_text_str(t, " name=");
 	kith_text_str(t, check->tls_name);
@@ -110,16 +114,26 @@ static void send_waiting(struct kith_checker *c)
 	ev_io_start(c->host->loop, &h->io);
 }
 
-static enum kith_service_health health_of(unsigned long status)
+static enum kith_service_health health_of(const struct kith_check *check, unsigned status)
 {
-	return status >= 200 && status < 300 ? KITH_SERVICE_PASSING
-	       : status == 429		     ? KITH_SERVICE_WARNING /* too many requests */
-					     : KITH_SERVICE_CRITICAL;
+	if (kith_codes_overlap(check->codes, status, status))
+		return KITH_SERVICE_PASSING;
+	return status == 429 ? KITH_SERVICE_WARNING /* too many requests */ : KITH_SERVICE_CRITICAL;
+}
+
+static void add_output(struct kith_job *job, const char *text, size_t len)
+{
+	const size_t room = KITH_CHECK_OUTPUT_MAX - job->len;
+
+	memcpy(job->output + job->len, text, len < room ? len : room);
+	job->len += len < room ? len : room;
 }
 
 /* What is not as it should be is passed over: then the time-out ends the job. */
 static void take_answer(struct kith_checker *c, const char *packet, size_t len)
 {
+	static const char lack[] = "the response lacks the expected text\n";
+	enum kith_service_health health;
 	char *end;
 	const uint64_t token = strtoull(packet, &end, 10);
 	const unsigned long status = strtoul(end, &end, 10);
@@ -128,15 +142,18 @@ static void take_answer(struct kith_checker *c, const char *packet, size_t len)
 	if (job == NULL || !job->is_sent || *end != ' ')
 		return;
 	end++;
-	job->len = len - (size_t)(end - packet);
-	if (job->len > KITH_CHECK_OUTPUT_MAX)
-		job->len = KITH_CHECK_OUTPUT_MAX;
-	memcpy(job->output, end, job->len);
+	health = health_of(&job->check, status % KITH_FETCH_LACKS_TEXT);
+	job->len = 0;
+	if (health == KITH_SERVICE_PASSING && status >= KITH_FETCH_LACKS_TEXT) {
+		health = KITH_SERVICE_CRITICAL;
+		add_output(job, lack, strlen(lack));
+	}
+	add_output(job, end, len - (size_t)(end - packet));
 	job->is_sent = false;
 	if (status == KITH_FETCH_SKIPPED)
 		kith_job_skip(job, end);
 	else
-		kith_job_done(job, health_of(status));
+		kith_job_done(job, health);
 }
 
 static void on_socket(struct ev_loop *loop, ev_io *io, int events)

@@ -20,7 +20,7 @@ bool kith_field_is_secret(enum kith_field_id id)
 {
 	return id == KITH_FIELD_CHECK_HTTP || id == KITH_FIELD_CHECK_EXEC ||
 	       id == KITH_FIELD_CHECK_TAG || id == KITH_FIELD_CHECK_HEADER ||
-	       id == KITH_FIELD_CHECK_BODY;
+	       id == KITH_FIELD_CHECK_BODY || id == KITH_FIELD_CHECK_CONTAINS;
 }
 
 static bool has_scheme(const char *text, const char *scheme)

@@ -91,6 +91,8 @@ enum {
 	KITH_CHECK_METHOD_MAX = 15,
 	KITH_CHECK_HEADERS_MAX = 4608,  /* all together: a token of 4 KiB, and other headers */
 	KITH_CHECK_BODY_MAX = 4096,
+	KITH_CHECK_CODES_MAX = 63,
+	KITH_CHECK_CONTAINS_MAX = 255,
 	KITH_IGNORED_MAX = 127,         /* the names of the unsupported fields of a service or check */
 	KITH_CHECK_OUTPUT_MAX = 4096,   /* of the last result; Consul's */
 	KITH_CHECK_INTERVAL_S_MAX = 30 * 86400, /* also of a TTL: a monthly job */

@@ -2,6 +2,7 @@
 #include "query/services/check.h"
 #include "base/addr.h"
 #include "base/text.h"
+#include "query/services/check_codes.h"
 #include "query/services/check_target.h"
 
 #include <string.h>
@@ -197,6 +198,19 @@ static bool read_body(struct kith_value map, struct kith_check *check, char *why
 	return true;
 }
 
+static bool read_expected(struct kith_value map, struct kith_check *c, char *why, size_t size)
+{
+	if (!read_text(map, "codes", c->codes, KITH_CHECK_CODES_MAX, why, size) ||
+	    !read_text(map, "contains", c->contains, KITH_CHECK_CONTAINS_MAX, why, size))
+		return false;
+	if (c->codes[0] != '\0' && c->kind != KITH_CHECK_HTTP)
+		return object(why, size, "codes", "needs the kind http");
+	if (!kith_codes_are_valid(c->codes))
+		return object(why, size, "codes", "must list codes from 200 to 599, as in 200-299,401");
+	return c->contains[0] == '\0' || (c->kind == KITH_CHECK_HTTP && strcmp(c->method, "HEAD") != 0) ||
+	       object(why, size, "contains", "needs the kind http, and another method than HEAD");
+}
+
 /* --- targets --------------------------------------------------------------------------------- */
 
 static bool read_tls(struct kith_value map, struct kith_check *check, char *why, size_t size)
@@ -276,7 +290,7 @@ int kith_check_read(struct kith_value map, struct kith_check *out, char *why, si
 	    !read_text(map, "ignored", c.ignored, KITH_IGNORED_MAX, why, size) ||
 	    !read_method(map, &c, why, size) || !read_headers(map, &c, why, size) ||
 	    !read_body(map, &c, why, size) || !read_tls(map, &c, why, size) ||
-	    !read_initial(map, &c.initial, why, size) ||
+	    !read_expected(map, &c, why, size) || !read_initial(map, &c.initial, why, size) ||
 	    !read_times(map, &c, why, size) ||
 	    !read_row(map, "passes", &c.passes, why, size) ||
 	    !read_row(map, "warn_after", &c.warn_after, why, size) ||
@@ -330,6 +344,10 @@ void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check
 		write_headers(w, check->headers);
 	if (shows_secrets && check->body[0] != '\0')
 		kith_write_key_text(w, "body", check->body);
+	if (check->codes[0] != '\0')
+		kith_write_key_text(w, "codes", check->codes);
+	if (shows_secrets && check->contains[0] != '\0')
+		kith_write_key_text(w, "contains", check->contains);
 	if (check->ignores_redirects)
 		kith_write_key_bool(w, "no_redirects", true);
 	if (check->uses_tls)
@@ -362,12 +380,13 @@ bool kith_check_is_same(const struct kith_check *a, const struct kith_check *b)
 	       strcmp(a->notes, b->notes) == 0 && a->uses_tls == b->uses_tls &&
 	       strcmp(a->ignored, b->ignored) == 0 && a->ignores_redirects == b->ignores_redirects &&
 	       a->deregister_after_ms == b->deregister_after_ms && a->warn_after == b->warn_after &&
-	       strcmp(a->tag, b->tag) == 0;
+	       strcmp(a->tag, b->tag) == 0 && strcmp(a->codes, b->codes) == 0 &&
+	       strcmp(a->contains, b->contains) == 0;
 }
 
 size_t kith_check_text_bytes(const struct kith_check *check)
 {
 	return strlen(check->id) + strlen(check->name) + strlen(check->notes) + strlen(check->target) +
 	       strlen(check->headers) + strlen(check->body) + strlen(check->tls_name) +
-	       strlen(check->ignored) + strlen(check->tag);
+	       strlen(check->ignored) + strlen(check->tag) + strlen(check->codes) + strlen(check->contains);
 }

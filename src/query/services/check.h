@@ -40,6 +40,8 @@ struct kith_check {
 	char method[KITH_CHECK_METHOD_MAX + 1]; /* of HTTP; "": GET */
 	char headers[KITH_CHECK_HEADERS_MAX + 1]; /* "NAME: VALUE", each with a newline behind it */
 	char body[KITH_CHECK_BODY_MAX + 1];       /* of HTTP */
+	char codes[KITH_CHECK_CODES_MAX + 1];     /* of HTTP; see check_codes.h */
+	char contains[KITH_CHECK_CONTAINS_MAX + 1]; /* of HTTP; the response's body must have it */
 	char tls_name[KITH_CHECK_HOST_MAX + 1];   /* sent and verified; "": the target's host */
 	char tag[KITH_CHECK_TAG_MAX + 1];         /* it decides this tag instead of the health; or "" */
 	enum kith_check_kind kind;
@@ -69,7 +71,7 @@ bool kith_value_health(struct kith_value v, enum kith_service_health *out);
 [[nodiscard]] int kith_check_read(struct kith_value map, struct kith_check *out, char *why, size_t size);
 /* As a map. */
 void kith_check_write(struct kith_writer *w, const struct kith_check *check);
-/* Its keys and values into a map that is open. Secrets: a URL, a command, headers, body and notes. */
+/* Its keys and values into a map that is open. Secrets: a URL, a command, headers, texts and notes. */
 void kith_check_write_keys(struct kith_writer *w, const struct kith_check *check, bool shows_secrets);
 /* Returns true if the target is a URL or a command. */
 bool kith_check_target_is_secret(const struct kith_check *check);

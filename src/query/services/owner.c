@@ -155,6 +155,10 @@ static bool is_harmless(const struct kith_offers *o, const struct kith_check *ch
 		return refuse(no, target,
 			      "may be checked only with GET or HEAD, and without a body",
 			      operator_hint);
+	/* One result after another would spell out a page that the application cannot fetch. */
+	if (check->contains[0] != '\0')
+		return refuse(no, target, "may not be searched for a text by an application",
+			      operator_hint);
 	if (check->interval_ms < KITH_APP_INTERVAL_MS_MIN)
 		return refuse(no, target, "may be checked at most once a second", operator_hint);
 	if (check->timeout_ms > KITH_APP_TIMEOUT_MS_MAX)

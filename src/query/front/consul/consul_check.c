@@ -251,6 +251,8 @@ bool kith_consul_translate_check(struct reading *g, struct kith_value check, con
 	pass(g, check, "FailuresBeforeWarning", "warn_after");
 	pass(g, check, "FailuresBeforeCritical", "failures");
 	pass(g, check, "TLSSkipVerify", "insecure");
+	pass(g, check, "Codes", "codes");
+	pass(g, check, "Contains", "contains");
 	if (!is_kind(kind, "GRPC"))
 		pass(g, check, "Method", "method");
 	kith_write_key_text(&g->w, "initial", kith_service_health_name(initial));

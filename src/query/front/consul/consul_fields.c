@@ -83,6 +83,8 @@ static const struct field check_fields[] = {
 	FIELD("Header", HONOURED, ANY, .arg = "headers"),
 	FIELD("Body", HONOURED, TEXT),
 	FIELD("DisableRedirects", HONOURED, SWITCH),
+	FIELD("Codes", HONOURED, TEXT),
+	FIELD("Contains", HONOURED, TEXT),
 	FIELD("TCP", HONOURED, TEXT, .arg = "target"),
 	FIELD("TCPUseTLS", HONOURED, SWITCH),
 	FIELD("GRPC", HONOURED, TEXT, .arg = "target"),

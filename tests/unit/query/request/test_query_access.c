@@ -238,6 +238,7 @@ static void an_application_stays_on_its_host(void **state)
 		"'http','target':'http://192.0.2.1#@127.0.0.1/'",
 		"'http','target':'http://127.0.0.1/','method':'POST'",
 		"'http','target':'http://127.0.0.1/','body':'x'",
+		"'http','target':'http://127.0.0.1/','contains':'x'",
 		"'http','target':'http://127.0.0.1/','interval_ms':999",
 		"'tcp','target':'80','timeout_ms':30001",
 		"'ttl'},{'kind':'ttl'},{'kind':'ttl'},{'kind':'ttl'},{'kind':'ttl'"};

@@ -374,6 +374,8 @@ static bool get_sample(const void *ctx, enum kith_field_id id, size_t i, struct 
 	};
 
 	*out = id == *(const enum kith_field_id *)ctx ? samples[kith_fields[id].type] : base[id];
+	if (id == KITH_FIELD_CHECK_CODES && out->text != NULL)
+		out->text = "204";
 	return i == 0 && out->text != NULL;
 }
 
