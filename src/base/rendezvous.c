@@ -67,11 +67,17 @@ uint64_t kith_rendezvous_instance(const struct kith_mid *owner, struct kith_byte
 	return begin_draw(kith_rng_mix(fnv(fnv(fnv_start, owner->b, sizeof(owner->b)), id.p, id.len)));
 }
 
-static uint64_t cost_of(uint64_t draw, uint16_t weight)
+static uint64_t cost_of(uint64_t draw, const struct kith_rendezvous_candidate *c)
 {
-	const uint64_t cost = minus_log2(draw) << COST_BITS;
+	uint64_t cost = minus_log2(draw) << COST_BITS;
 
-	return weight > 0 ? cost / weight : idle | cost;
+	if (c->weight == 0)
+		return idle | cost;
+	cost /= c->weight;
+	if (c->weight_percent == 0)
+		return cost;
+	cost /= c->weight_percent;
+	return cost <= (idle - 1) / 100 ? cost * 100 : idle - 1;
 }
 
 /* -log2(u) is at least (1 - u) * 23 / 16, and minus_log2() only rounds up. That bound rules out all
@@ -87,7 +93,7 @@ uint32_t kith_rendezvous_pick(uint64_t key_hash, const struct kith_rendezvous_ca
 
 		if (bar != 0 && ~rough >> (64 - LOG_BITS) > bar * all[i].weight)
 			continue;
-		kith_rendezvous_add(best, &found, most, cost_of(end_draw(rough), all[i].weight),
+		kith_rendezvous_add(best, &found, most, cost_of(end_draw(rough), &all[i]),
 				    all[i].place);
 		if (found == most && best[most - 1].cost < idle)
 			bar = (best[most - 1].cost >> COST_BITS) * 16 / 23 + 2;

@@ -30,6 +30,7 @@ struct kith_rendezvous_candidate {
 	uint64_t hash; /* of kith_rendezvous_instance() */
 	uint32_t place;
 	uint16_t weight;
+	uint8_t weight_percent; /* only this much of the weight counts; 0 means 100 */
 };
 uint64_t kith_rendezvous_key(struct kith_bytes key);
 uint64_t kith_rendezvous_instance(const struct kith_mid *owner, struct kith_bytes id);

@@ -264,9 +264,10 @@ static void read_candidate(struct kith_row *t, struct kith_value from)
 	t->hash = kith_rendezvous_instance(&t->owner, kith_bytes_of(t->service.id));
 	t->is_candidate = kith_reply_bool(from, "steady", true);
 	t->is_stale = kith_reply_bool(from, "stale", false);
+	t->weight_percent = (uint8_t)kith_reply_uint(from, "weight_percent", 0);
 	(void)kith_value_text(kith_value_get(from, "reason"), &reason);
 	t->is_doubted = t->kind == KITH_ROW_SILENT && !kith_bytes_are(reason, "unreachable");
-	digest(t, t->is_candidate);
+	digest(t, (uint64_t)t->weight_percent << 1 | t->is_candidate);
 	digest(t, t->is_doubted);
 }
 

@@ -31,6 +31,7 @@ struct kith_row {
 	uint64_t hash;    /* of a service, for picks */
 	uint64_t digest;  /* of all that a program can see, but the round-trip time */
 	uint32_t arrival; /* its place among the changes */
+	uint8_t weight_percent; /* of a service that is warming up; else 0 */
 	bool is_candidate, is_stale, has_no_memory;
 	bool is_doubted; /* it is out of the answer for more than the lack of a path */
 	struct kith_answer_block *blocks; /* owned: texts and lists */

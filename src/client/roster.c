@@ -94,8 +94,10 @@ struct kith_roster *kith_roster_next(struct kith_roster *last, struct kith_copy 
 			kith_roster_unref(r);
 			return NULL;
 		}
-		r->all[r->count] =
-			(struct entry){{row->hash, r->count, row->service.weight}, row, shared};
+		r->all[r->count] = (struct entry){
+			{row->hash, r->count, row->service.weight, row->weight_percent},
+			row,
+			shared};
 	}
 	qsort(r->all, count, sizeof(*r->all), by_instance);
 	return r;

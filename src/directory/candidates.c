@@ -14,7 +14,7 @@ uint32_t kith_candidates_list(const struct kith_selection *s, struct kith_rendez
 		if (kith_selects(s, o))
 			out[count++] = (struct kith_rendezvous_candidate){
 				kith_rendezvous_instance(&owner, o->service.id), i,
-				o->service.weight};
+				o->service.weight, o->weight_percent};
 	}
 	return count;
 }

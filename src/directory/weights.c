@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "directory/weights.h"
 #include "base/ascii.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "directory/meta.h"
 
@@ -25,4 +26,23 @@ void kith_weights_print(struct kith_weights weights, char out[KITH_WEIGHTS_TEXT_
 	kith_text_u64(&t, weights.passing);
 	kith_text_str(&t, ",");
 	kith_text_u64(&t, weights.warning);
+}
+
+kith_us kith_warm_up_us(struct kith_bytes meta)
+{
+	kith_us us = 0;
+
+	return kith_duration_scan(kith_meta_get(meta, KITH_META_WARM_UP), &us) == 0 &&
+			       us <= KITH_WARM_UP_MAX_US
+		       ? us
+		       : 0;
+}
+
+uint8_t kith_weight_percent_of(struct kith_bytes meta)
+{
+	uint64_t percent;
+
+	return kith_decimal_parse(kith_meta_get(meta, KITH_META_WEIGHT_PERCENT), 100, &percent)
+		       ? (uint8_t)percent
+		       : 0;
 }

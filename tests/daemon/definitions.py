@@ -223,6 +223,29 @@ def targets_have_the_spellings_of_go(w):
              ({"TCP": "127.0.0.1:no-such-port"}, "critical", "not in /etc/services"))
 
 
+def each_way_of_registering_takes_a_warm_up(w):
+    (w.home / "warm.hcl").write_text('service { name = "warm" id = "file" weights { passing = 100 } '
+                                     'warm_up = "1h" }')
+    w.kith("register", "--file", str(w.home / "warm.hcl"))
+    w.kith("register", "warm", "--id", "flag", "--warm-up", "1h")
+    w.put(REGISTER, {"Name": "warm", "ID": "consul", "WarmUp": "1h"})
+    w.put("/kith/v1/services/own", {"name": "warm", "warm_up_ms": 3600000})
+    w.kithd.conf.write_text("[service.warm]\nwarm-up = 1h\n")
+    w.kith("reload")
+    w.kithd.kill_and_restart()
+    until(lambda: {s["id"]: (s["weight"], s.get("weight_percent"))
+                   for s in w.kithd.json("/kith/v1/services?name=warm")["services"]}
+          == {"file": (1, 100), "flag": (1, 1), "consul": (1, 1), "own": (1, 1), "warm": (1, 1)})
+    assert w.kith("services", "warm").count("warming up") == 5
+    assert w.kithd.json("/v1/agent/service/file")["Weights"]["Passing"] == 100
+    assert "WarmUp" in w.put(REGISTER, {"Name": "bad", "WarmUp": "soon"}, 400)
+    assert "--warm-up" in w.kith("register", "bad", "--warm-up", "2d", code=2)
+    w.kithd.conf.write_text("")
+    w.kith("reload")
+    for instance in "file", "flag", "consul", "own":
+        w.kith("deregister", instance)
+
+
 def flags_and_settings_define_the_same(w):
     fields = {"warning-weight": "3", "check.tcp": "1", "check.http": "https://127.0.0.1:1/",
               "check.ttl": "30d", "check.grpc": "1/a.B", "check.body": "{}", "check.no-redirects": "",
@@ -517,6 +540,7 @@ def a_large_import_replays_as_done(w):
 
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, a_role_check_follows_redirects_only_on_its_machine,
+         each_way_of_registering_takes_a_warm_up,
          http_checks_name_their_codes_and_a_text, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
          a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported,

@@ -66,6 +66,12 @@ def recipe():
     register(a, "two", "--weight", "3")
     register(b, "far", "--weight", "2")
     agree("weights share the keys", "a/one", "a/two", "b/far")
+    register(a, "cold", "--warm-up", "1h")
+    until(lambda: listed("cold")["weight_percent"] == 1)
+    check("an instance that begins to warm up gets next to no keys, also by the recipe",
+          becomes_true(lambda: printed() == picked(), PATIENCE_S) is not None
+          and picked().count("a/cold") <= 3, picked())
+    a.kith("deregister", "cold")
     eject("one")
     agree("an ejected instance loses its keys", "a/two", "b/far")
     a.kith("report", "cache", "one", "reset")

@@ -46,7 +46,8 @@ unit_tests += \
 	%D%/query/services/test_query_offers_queue \
 	%D%/query/services/test_query_offers_sockets \
 	%D%/query/services/test_query_overrides \
-	%D%/query/services/test_query_published
+	%D%/query/services/test_query_published \
+	%D%/query/services/test_query_warm_up
 
 EXTRA_DIST += %D%/query/services/offers_fixture.h %D%/query/services/published_fixture.h
 
@@ -77,6 +78,7 @@ tests_unit_query_services_test_query_offers_queue_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_sockets_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_overrides_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_published_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_warm_up_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)
 tests_unit_query_calls_test_query_ping_LDADD = $(query_ldadd)

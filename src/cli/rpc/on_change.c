@@ -37,9 +37,9 @@ struct follower {
  * themselves. So does the order of --near, which the exclusive or ignores. */
 static bool add_to_digest(uint8_t digest[DIGEST_BYTES], struct kith_value instance)
 {
-	static const char *const keys[] = {"name",   "id",     "node",	     "zone", "addrs",
-					   "port",   "ports",  "tags",	     "meta", "weight",
-					   "health", "usable", "maintenance"};
+	static const char *const keys[] = {
+		"name", "id",	"node",	  "zone",   "addrs",  "port",	     "ports",
+		"tags", "meta", "weight", "health", "usable", "maintenance", "weight_percent"};
 	uint8_t hash[DIGEST_BYTES];
 	struct kith_buf fields;
 	struct kith_writer w;

@@ -153,6 +153,8 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 	kith_write_texts(w, s->tags);
 	write_meta(w, s->meta);
 	kith_write_key_u64(w, "weight", s->weight);
+	if (offer->weight_percent != 0)
+		kith_write_key_u64(w, "weight_percent", offer->weight_percent);
 	kith_write_key_text(w, "health", kith_service_health_name(s->health));
 	if (s->health_since != 0)
 		kith_write_key_unix(w, "health_since", s->health_since);

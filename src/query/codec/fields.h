@@ -43,6 +43,8 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	  SHARED, "weight", "N", "", "relative share of the traffic (default 1)") \
 	X(WARNING_WEIGHT, "warning_weight", NUMBER, 0, UINT16_MAX, "warning-weight", 1, "", \
 	  SHARED, "warning-weight", "N", "", "the weight during a warning (default: the same)") \
+	X(WARM_UP, "warm_up_ms", DURATION, 0, 86400 * KITH_SECOND, "warm-up", 1, "", \
+	  SHARED, "warm-up", "DUR", "", "raise the share to the weight over this time") \
 	X(EXTERNAL, "external", SWITCH, 0, 0, "external", 1, "", \
 	  OWN, "external", NULL, "", "it runs no kithd; the hosts that check it vote") \
 	X(FAIL_OPEN, "fail_open", SWITCH, 0, 0, "fail-open", 1, "", \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/definition.h"
 #include "base/addr.h"
+#include "base/duration.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "directory/weights.h"
@@ -418,6 +419,32 @@ static int read_warning_weight(struct reading *g, struct kith_value map)
 	return kith_meta_put(g->d, kith_meta_fields[KITH_META_WEIGHTS].key, text) ? 0 : too_big(g);
 }
 
+/* Clients without the argument give the meta pair themselves. */
+static int read_warm_up(struct reading *g, struct kith_value map)
+{
+	const char *key = kith_meta_fields[KITH_META_WARM_UP].key;
+	struct kith_service_def def;
+	char text[sizeof("86400000ms")];
+	struct kith_bytes given;
+	struct kith_text t;
+	uint64_t ms = 0;
+	kith_us us = 0;
+
+	(void)kith_value_u64(kith_value_get(map, "warm_up_ms"), &ms);
+	if (ms > KITH_WARM_UP_MAX_US / KITH_MS)
+		return object(g, "warm_up_ms", "must be at most one day");
+	kith_text_init(&t, text, sizeof(text));
+	kith_text_u64(&t, ms % 1000 == 0 ? ms / 1000 : ms);
+	kith_text_str(&t, ms % 1000 == 0 ? "s" : "ms");
+	if (ms > 0)
+		return kith_meta_put(g->d, key, text) ? 0 : too_big(g);
+	kith_definition_def(g->d, &def);
+	given = kith_meta_get(def.meta, KITH_META_WARM_UP);
+	if (given.len > 0 && (kith_duration_scan(given, &us) != 0 || us > KITH_WARM_UP_MAX_US))
+		return object(g, "meta", "must give kith-warm-up a time of at most one day, such as 30s");
+	return 0;
+}
+
 /* --- the whole ------------------------------------------------------------------------------- */
 
 static int read_values(struct reading *g, struct kith_value map)
@@ -479,6 +506,8 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 		rc = read_marks(&g, map);
 	if (rc == 0)
 		rc = read_warning_weight(&g, map);
+	if (rc == 0)
+		rc = read_warm_up(&g, map);
 	if (rc == 0)
 		rc = read_text(&g, map, "ignored", 0, KITH_IGNORED_MAX, d.ignored);
 	if (rc == 0 && !has_room_for_checked_tags(&d))

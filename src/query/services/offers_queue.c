@@ -98,8 +98,7 @@ static bool promote(struct kith_offers *o, kith_us now, uint32_t place)
 
 /* A successor may have the very record of its predecessor. A passing change of the note renews the
  * record's health_since, from which other hosts conclude that they must close their breakers. */
-static void mark_new_run(const struct kith_offers *o, kith_us now,
-			 const struct kith_definition *offer)
+static void mark_new_run(struct kith_offers *o, kith_us now, struct kith_definition *offer)
 {
 	struct kith_published p;
 

@@ -2,7 +2,7 @@
 /*
  * query/services/published.h: composes the record that this host publishes for a local service.
  *
- *	definition -> addresses -> tags and meta -> marks -> health -> sockets -> weight -> drain -> record
+ *	definition -> addresses -> tags and meta -> marks -> health -> warm-up -> sockets -> weight -> drain
  *
  * The tags are those of the definition or of its twin, and those that its checks grant. The operator's
  * override comes last: it can remove a tag that has a check, but cannot grant it.
@@ -29,11 +29,15 @@ struct kith_published {
 	bool is_local; /* it is critical only for that reason; see base/listening.h */
 	uint8_t tags[KITH_SERVICE_WORDS_MAX], meta[KITH_SERVICE_WORDS_MAX];
 	uint8_t stated_meta[KITH_SERVICE_WORDS_MAX], marked_meta[KITH_SERVICE_WORDS_MAX];
+	uint8_t warming_meta[KITH_SERVICE_WORDS_MAX];
 };
 
 /* The definition need not be registered yet. */
 void kith_published_compose(const struct kith_offers *o, const struct kith_definition *offer,
 			    struct kith_published *out);
+/* The same with the full weight, for an answer that a client may register again. */
+void kith_published_compose_warm(const struct kith_offers *o, const struct kith_definition *offer,
+				 struct kith_published *out);
 /* Returns KITH_ETOOBIG or KITH_EFULL unless the whole record fits with this override, even when all
  * checks grant their tags. */
 [[nodiscard]] int kith_published_verify(const struct kith_offers *o,

@@ -21,7 +21,8 @@ static struct kith_bytes bytes_of(const char *text)
 static uint64_t cost_of(struct kith_bytes key, const struct kith_mid *owner, struct kith_bytes id,
 			uint16_t weight)
 {
-	const struct kith_rendezvous_candidate only = {kith_rendezvous_instance(owner, id), 0, weight};
+	const struct kith_rendezvous_candidate only = {kith_rendezvous_instance(owner, id), 0, weight,
+						       0};
 	struct kith_rendezvous best;
 
 	assert_int_equal(kith_rendezvous_pick(kith_rendezvous_key(key), &only, 1, &best, 1), 1);
@@ -123,7 +124,7 @@ static void the_quick_pick_equals_the_plain_one(void **state)
 			const uint16_t weight = (uint16_t)kith_rng_below(&rng, ranges[round % 4]);
 
 			all[i] = (struct kith_rendezvous_candidate){kith_rendezvous_instance(&owner, key),
-								    i, weight};
+								    i, weight, 0};
 			kith_rendezvous_add(plain, &found, most,
 					    cost_of(key, &owner, key, weight), i);
 		}
@@ -134,6 +135,25 @@ static void the_quick_pick_equals_the_plain_one(void **state)
 	}
 }
 
+static void a_warm_up_lowers_the_share_of_the_keys(void **)
+{
+	struct kith_rendezvous_candidate all[3];
+	uint32_t keys[3] = {};
+
+	for (uint8_t i = 0; i < 3; i++)
+		all[i] = (struct kith_rendezvous_candidate){
+			kith_rendezvous_instance(&(struct kith_mid){{i}}, bytes_of("web")), i, 1,
+			i == 2 ? 10 : 0};
+	for (uint32_t key = 0; key < 21000; key++) {
+		const struct kith_bytes bytes = {(const uint8_t *)&key, sizeof(key)};
+		struct kith_rendezvous best;
+
+		assert_int_equal(kith_rendezvous_pick(kith_rendezvous_key(bytes), all, 3, &best, 1), 1);
+		keys[best.place]++;
+	}
+	assert_in_range(keys[2], 850, 1150); /* 1 in 21, within five standard deviations */
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -142,6 +162,7 @@ int main(void)
 		cmocka_unit_test(costs_are_the_same_everywhere),
 		cmocka_unit_test(the_cheapest_are_kept_in_order),
 		cmocka_unit_test(the_quick_pick_equals_the_plain_one),
+		cmocka_unit_test(a_warm_up_lowers_the_share_of_the_keys),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

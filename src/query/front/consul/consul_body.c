@@ -125,14 +125,16 @@ static bool check_address(struct reading *g)
 static bool write_said(struct reading *g, struct kith_value service, struct kith_value place)
 {
 	const char *problem;
-	uint64_t port = 0;
+	uint64_t port = 0, warm_up_ms;
 
-	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &g->place.address) ||
+	if (!kith_consul_take_ms(g, service, "WarmUp", &warm_up_ms) ||
+	    !take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &g->place.address) ||
 	    !check_type(g, service, "Weights", KITH_TREE_MAP) ||
 	    !check_type(g, service, "Meta", KITH_TREE_MAP) ||
 	    !check_type(g, service, "TaggedAddresses", KITH_TREE_MAP) || !take_ports(g, service, &port))
 		return false;
 	kith_write_key_u64(&g->w, "port", port);
+	kith_write_key_u64(&g->w, "warm_up_ms", warm_up_ms);
 	pass(g, service, "Tags", "tags");
 	write_meta(g, service);
 	g->place.has_tag_override = is_set(service, "EnableTagOverride");

@@ -113,6 +113,9 @@ static inline bool take_number(struct reading *g, struct kith_value map, const c
 	return refuse(blame(g, map, key), STATUS_BAD, "Request decode failed: ", key, problem);
 }
 
+/* Reads "10s", or a number of nanoseconds; 0 if the field is absent. */
+bool kith_consul_take_ms(struct reading *g, struct kith_value map, const char *key, uint64_t *out);
+
 /* Refuses a value that is set but is not the expected object or list. Skipping it could lose a
  * check. */
 static inline bool check_type(struct reading *g, struct kith_value map, const char *key,

@@ -11,8 +11,7 @@ static const struct kind {
 	const char *tls_field; /* or NULL */
 } kinds[] = {{"HTTP", "http", NULL}, {"TCP", "tcp", "TCPUseTLS"}, {"GRPC", "grpc", "GRPCUseTLS"}};
 
-/* Reads "10s", or a number of nanoseconds; 0 if the field is absent. */
-static bool take_ms(struct reading *g, struct kith_value map, const char *key, uint64_t *out)
+bool kith_consul_take_ms(struct reading *g, struct kith_value map, const char *key, uint64_t *out)
 {
 	const struct kith_value v = kith_consul_get(map, key);
 	struct kith_bytes text;
@@ -163,7 +162,8 @@ static bool write_kind(struct reading *g, struct kith_value check, const struct 
 {
 	uint64_t ttl_ms, interval_ms;
 
-	if (!take_ms(g, check, "TTL", &ttl_ms) || !take_ms(g, check, "Interval", &interval_ms))
+	if (!kith_consul_take_ms(g, check, "TTL", &ttl_ms) ||
+	    !kith_consul_take_ms(g, check, "Interval", &interval_ms))
 		return false;
 	if (kind != NULL && ttl_ms > 0)
 		return refuse(blame(g, check, "TTL"), STATUS_BAD,
@@ -192,8 +192,8 @@ static bool write_times(struct reading *g, struct kith_value check)
 {
 	uint64_t timeout_ms, after_ms;
 
-	if (!take_ms(g, check, "Timeout", &timeout_ms) ||
-	    !take_ms(g, check, "DeregisterCriticalServiceAfter", &after_ms))
+	if (!kith_consul_take_ms(g, check, "Timeout", &timeout_ms) ||
+	    !kith_consul_take_ms(g, check, "DeregisterCriticalServiceAfter", &after_ms))
 		return false;
 	if (timeout_ms > 0)
 		kith_write_key_u64(&g->w, "timeout_ms", timeout_ms);

@@ -36,6 +36,7 @@ static const struct field service_fields[] = {
 	FIELD("Address", HONOURED, TEXT, .arg = "addrs"),
 	FIELD("TaggedAddresses", HONOURED, ANY, .arg = "ports"),
 	FIELD("Weights", HONOURED, ANY, .arg = "weight"),
+	FIELD("WarmUp", HONOURED, ANY, .arg = "warm_up_ms"),
 	FIELD("Check", HONOURED, ANY, .arg = "checks"),
 	FIELD("Checks", HONOURED, ANY),
 	FIELD("EnableTagOverride", HARMLESS, ANY),

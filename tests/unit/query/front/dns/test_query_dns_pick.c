@@ -110,6 +110,19 @@ static void the_first_address_is_drawn_by_weight(void **)
 	shares_are((const unsigned[]){2000, 2000, 200}, 1);
 }
 
+static void a_warm_up_lowers_the_share_of_the_default_weight(void **)
+{
+	db[2]->meta = DNS_MSGPACK("\x81\xB3kith-weight-percent\xA2"
+				  "10");
+	shares_are((const unsigned[]){2000, 2000, 200}, 3);
+	assert_non_null(
+		strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 25600 1 n1."));
+	assert_non_null(
+		strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 2560 1 db.n3."));
+	db[0]->weight = 10;
+	assert_non_null(strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 10 1 n1."));
+}
+
 static void an_instance_of_another_family_leaves_the_shares_in_proportion(void **)
 {
 	db[0]->weight = 1000;
@@ -134,6 +147,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_tag_with_a_dot_keeps_its_name, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(the_first_address_is_drawn_by_weight, set_up,
 						tear_down),
+		cmocka_unit_test_setup_teardown(a_warm_up_lowers_the_share_of_the_default_weight,
+						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(
 			an_instance_of_another_family_leaves_the_shares_in_proportion, set_up,
 			tear_down),

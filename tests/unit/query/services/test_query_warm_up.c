@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: ISC */
+/* The weight that a service is published with while it warms up. */
+#include "directory/weights.h"
+#include "published_fixture.h"
+
+#define CHECKED "'checks':[{'kind':'tcp','target':'1','interval_ms':1000000}]"
+
+/* Returns the weight in hundredths, as an upgraded peer reads it after a tick at that time. */
+static unsigned share_at(kith_us at)
+{
+	unsigned percent;
+
+	node->put_count = 0;
+	kith_offers_tick(offers, at);
+	percent = kith_weight_percent_of(record()->def.meta);
+	return record()->def.weight * (percent != 0 ? percent : 100);
+}
+
+static void the_default_weight_rises_in_ten_steps(void **)
+{
+	must_register("{'name':'db','warm_up_ms':10000}");
+	assert_int_equal(share_at(now), 1);
+	for (unsigned step = 1; step <= 10; step++) {
+		assert_true(kith_offers_deadline(offers) <= now + step * KITH_SECOND);
+		assert_int_equal(share_at(now + step * KITH_SECOND), 10 * step);
+		assert_true(node->put_count > 0);
+		assert_int_equal(node->puts[0].weight, 1);
+	}
+	assert_int_equal(kith_weight_percent_of(record()->def.meta), 0);
+}
+
+static void an_older_peer_sees_both_weights_rise(void **)
+{
+	must_register(
+		"{'name':'db','weight':2560,'warning_weight':100,'meta':{'kith-warm-up':'10s'}}");
+	assert_int_equal(record()->def.weight, 26);
+	assert_int_equal(share_at(now + 5 * KITH_SECOND), 128000);
+	assert_string_equal(words(), "kith-warm-up=10s kith-weights=1280,50 ");
+}
+
+static void a_recovery_and_an_undrain_begin_it_again(void **)
+{
+	kith_us at;
+
+	must_register("{'name':'db','warm_up_ms':10000," CHECKED "}");
+	for (int round = 0; round < 2; round++) {
+		run_check(KITH_SERVICE_CRITICAL);
+		at = run_check(KITH_SERVICE_PASSING);
+		assert_int_equal(node->puts[0].health, KITH_SERVICE_PASSING);
+		assert_int_equal(share_at(at), 1);
+		assert_int_equal(share_at(at + 10 * KITH_SECOND), 100);
+	}
+	assert_int_equal(kith_offers_drain(offers, at + 11 * KITH_SECOND, NULL, true, ""), 0);
+	assert_int_equal(kith_offers_drain(offers, at + 12 * KITH_SECOND, NULL, false, ""), 0);
+	assert_int_equal(share_at(run_check(KITH_SERVICE_PASSING)), 1);
+}
+
+static void a_repeated_registration_does_not_begin_it_again(void **)
+{
+	struct kith_definition d;
+
+	must_register("{'name':'db','warm_up_ms':10000}");
+	kith_definition_copy(&d, kith_offers_find(offers, "db"));
+	d.warmth = (struct kith_warmth){};
+	d.port = 1;
+	assert_int_equal(
+		kith_offers_put(offers, now + 3 * KITH_SECOND, &d, KITH_OFFER_REGISTERED, NULL), 0);
+	assert_int_equal(share_at(now + 3 * KITH_SECOND), 30);
+}
+
+static void only_a_reboot_begins_it_again(void **)
+{
+	must_register("{'name':'db','warm_up_ms':10000}");
+	restart_at(now + 4 * KITH_SECOND, 1000004);
+	assert_int_equal(share_at(now + 4 * KITH_SECOND), 40);
+	restart_at(now + 20 * KITH_SECOND, 1000020);
+	assert_int_equal(share_at(now + 20 * KITH_SECOND), 100);
+	restart_at(2 * now, 2000000);
+	assert_int_equal(share_at(2 * now), 1);
+}
+
+static void a_check_that_a_long_stop_has_reset_is_no_failure(void **)
+{
+	const kith_us later = now + 5000 * KITH_SECOND;
+
+	must_register("{'name':'db','warm_up_ms':10000," CHECKED "}");
+	run_check(KITH_SERVICE_PASSING);
+	restart_at(later, 1005000);
+	assert_int_equal(record()->def.health, KITH_SERVICE_CRITICAL);
+	assert_int_equal(share_at(run_check(KITH_SERVICE_PASSING)), 100);
+}
+
+static void a_bad_time_is_refused(void **)
+{
+	assert_int_equal(try_register("{'name':'db','warm_up_ms':86400001}"), KITH_EINVAL);
+	assert_string_equal(why, "'warm_up_ms' must be at most one day");
+	assert_int_equal(try_register("{'name':'db','meta':{'kith-warm-up':'30'}}"), KITH_EINVAL);
+	assert_non_null(strstr(why, "such as 30s"));
+	assert_null(kith_offers_find(offers, "db"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(the_default_weight_rises_in_ten_steps),
+		TEST(an_older_peer_sees_both_weights_rise),
+		TEST(a_recovery_and_an_undrain_begin_it_again),
+		TEST(a_repeated_registration_does_not_begin_it_again),
+		TEST(only_a_reboot_begins_it_again),
+		TEST(a_check_that_a_long_stop_has_reset_is_no_failure),
+		TEST(a_bad_time_is_refused),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
