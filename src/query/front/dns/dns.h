@@ -111,6 +111,7 @@ struct kith_dns_client {
 	bool may_forward;
 	bool may_await_tests; /* see kith_families_look_up() */
 	bool may_lack_ipv4;   /* it is on another host, or asks through libnss_kith; see targets.h */
+	bool is_nss;          /* it asks on the Unix socket of libnss_kith */
 	bool has_own_paths;   /* see kith_dns_is_elsewhere() */
 };
 

@@ -16,6 +16,7 @@ enum {
 	FLAG_RECURSION_DESIRED = 0x01,
 	FLAG_CHECKING_DISABLED = 0x10, /* in the fourth */
 	FLAG_AUTHENTIC_DATA = 0x20,
+	FLAG_CHOICE = 0x40, /* the reserved bit Z */
 	FLAG_RECURSION_AVAILABLE = 0x80,
 	OPT_LEN = 11,
 	QUESTION_FIXED = 4, /* bytes behind the name: type and class */
@@ -194,7 +195,7 @@ void kith_dns_begin(struct kith_dns_writer *w, const struct kith_dns_question *q
 
 	KITH_ASSERT(limit >= KITH_DNS_UDP_LEAST && limit <= KITH_DNS_MESSAGE_MAX);
 	w->limit = limit - (q->has_edns ? OPT_LEN : 0);
-	w->is_cut = w->is_stale = false;
+	w->is_cut = w->is_stale = w->is_choice = false;
 	memset(w->counts, 0, sizeof(w->counts));
 	ldns_buffer_clear(w->out);
 	kith_dns_put_bytes(w, header, sizeof(header));
@@ -280,7 +281,7 @@ struct kith_bytes kith_dns_end(struct kith_dns_writer *w, const struct kith_dns_
 	ldns_buffer_write_u8_at(w->out, 3,
 				(uint8_t)((q->checking_disabled ? FLAG_CHECKING_DISABLED : 0) |
 					  (q->recursion_available ? FLAG_RECURSION_AVAILABLE : 0) |
-					  (rcode & 0xF)));
+					  (w->is_choice ? FLAG_CHOICE : 0) | (rcode & 0xF)));
 	ldns_buffer_write_u16_at(w->out, 4, q->is_read);
 	for (size_t i = 0; i < KITH_DNS_SECTIONS; i++)
 		ldns_buffer_write_u16_at(w->out, 6 + 2 * i, w->counts[i]);

@@ -64,6 +64,7 @@ struct kith_dns_writer {
 	uint16_t counts[KITH_DNS_SECTIONS];
 	bool is_cut;        /* a record did not fit that belongs to the answer */
 	bool is_stale;      /* the answer is the host's last knowledge */
+	bool is_choice;     /* libnss_kith may rearrange the addresses; see nss/order.h */
 };
 
 /* KITH_ENOMEM. */
