@@ -15,7 +15,7 @@ libkith_nss_la_SOURCES = \
 if HAVE_NSS
 lib_LTLIBRARIES += libnss_kith.la
 libnss_kith_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
-libnss_kith_la_SOURCES = %D%/nss.c
+libnss_kith_la_SOURCES = %D%/nss.c %D%/order.c %D%/order.h
 libnss_kith_la_LIBADD = libkith_nss.la
 libnss_kith_la_LDFLAGS = $(lib_ldflags) -module -shared -avoid-version -shrext .so.2
 endif

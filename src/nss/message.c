@@ -6,6 +6,7 @@
 
 /* RFC 1035 and 3596. */
 enum { HEAD = 12, TYPE_A = 1, TYPE_AAAA = 28, CLASS_IN = 1, LABEL_MAX = 63, NAME_MAX_LEN = 253 };
+enum { FLAG_CHOICE = 0x40 }; /* the reserved bit Z, which kithd sets only on its Unix socket */
 
 static size_t without_dot(const char *name)
 {
@@ -120,6 +121,7 @@ bool kith_nss_read(const uint8_t *p, size_t len, size_t addr_len, struct kith_ns
 	size_t at;
 
 	addrs->count = 0;
+	addrs->is_choice = len >= HEAD && (p[3] & FLAG_CHOICE) != 0;
 	if (len < HEAD || (p[2] & 0x80) == 0 || (p[3] & 0x0F) != 0 || u16_at(p + 4) != 1)
 		return false;
 	left = u16_at(p + 6);

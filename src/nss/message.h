@@ -18,6 +18,7 @@ enum {
 
 struct kith_nss_addrs {
 	bool is_answered; /* after a failure: kithd has sent it */
+	bool is_choice;   /* one instance will do; in an IPv6 answer, each instance also has IPv4 */
 	uint8_t all[KITH_NSS_ADDRS_MAX][16];
 	size_t count;
 };

@@ -11,6 +11,7 @@
  */
 #include "nss/domains.h"
 #include "nss/message.h"
+#include "nss/order.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -93,7 +94,7 @@ static enum nss_status ask(const char *name, size_t addr_len, struct kith_nss_ad
 	int fd;
 
 	addrs->count = 0;
-	addrs->is_answered = false;
+	addrs->is_answered = addrs->is_choice = false;
 	if (query_len == 0)
 		return NSS_STATUS_NOTFOUND;
 	fd = dial();
@@ -173,20 +174,15 @@ static enum nss_status not_ours(int *error, int *h_error)
 
 /* --- what glibc calls ------------------------------------------------------------------------ */
 
-static struct gaih_addrtuple **add(struct gaih_addrtuple **link, struct room *r, char *name, int family,
-				   size_t addr_len, const struct kith_nss_addrs *addrs)
+/* Fills the array from `t` on, and returns the next free element. */
+static struct gaih_addrtuple *add(struct gaih_addrtuple *t, char *name, int family,
+				  const struct kith_nss_addrs *addrs)
 {
-	for (size_t i = 0; i < addrs->count; i++) {
-		struct gaih_addrtuple *t = take(r, sizeof(*t));
-
-		if (t == NULL)
-			return NULL;
-		*t = (struct gaih_addrtuple){.name = name, .family = family};
-		memcpy(t->addr, addrs->all[i], addr_len);
-		*link = t;
-		link = &t->next;
+	for (size_t i = 0; i < addrs->count; i++, t++) {
+		*t = (struct gaih_addrtuple){.next = t + 1, .name = name, .family = family};
+		memcpy(t->addr, addrs->all[i], family == AF_INET ? 4 : 16);
 	}
-	return link;
+	return t;
 }
 
 /* Both families at once, for getaddrinfo(3). */
@@ -194,9 +190,9 @@ EXPORTED enum nss_status _nss_kith_gethostbyname4_r(const char *name, struct gai
 						    char *buffer, size_t size, int *error, int *h_error,
 						    int32_t *ttl)
 {
-	struct kith_nss_addrs six, four;
+	struct kith_nss_addrs six, four, mapped = {.count = 0};
 	struct room room = {buffer, size};
-	struct gaih_addrtuple *list = NULL, **link = &list;
+	struct gaih_addrtuple *list, *end;
 	enum nss_status status;
 	char *copy;
 
@@ -213,12 +209,17 @@ EXPORTED enum nss_status _nss_kith_gethostbyname4_r(const char *name, struct gai
 	if (six.count + four.count == 0)
 		return failed(status, error, h_error);
 	copy = take_name(&room, name);
-	if (copy != NULL)
-		link = add(link, &room, copy, AF_INET6, 16, &six);
-	if (copy != NULL && link != NULL)
-		link = add(link, &room, copy, AF_INET, 4, &four);
-	if (copy == NULL || link == NULL)
+	/* glibc's retry draws again, so the room must not depend on the draw. */
+	list = take(&room, (six.count + four.count * (kith_nss_begins_with_six() ? 2 : 1)) * sizeof(*list));
+	if (copy == NULL || list == NULL)
 		return too_small(error, h_error);
+	/* Only a cache asks for the TTL. nscd filters one list for all programs and families. */
+	if (ttl == NULL)
+		kith_nss_order(&six, &four, &mapped);
+	end = add(list, copy, AF_INET6, &six);
+	end = add(end, copy, AF_INET, &four);
+	end = add(end, copy, AF_INET6, &mapped);
+	end[-1].next = NULL;
 	if (*first != NULL)
 		**first = *list;
 	else
@@ -234,13 +235,17 @@ EXPORTED enum nss_status _nss_kith_gethostbyname3_r(const char *name, int family
 {
 	const size_t addr_len = family == AF_INET ? 4 : 16;
 	struct room room = {buffer, size};
-	struct kith_nss_addrs addrs;
+	struct kith_nss_addrs addrs, four, unused;
 	enum nss_status status;
 	char **list;
 
 	if ((family != AF_INET && family != AF_INET6) || !kith_nss_takes(name))
 		return not_ours(error, h_error);
 	status = ask(name, addr_len, &addrs);
+	/* The newest curl looks up each family alone. */
+	if (family == AF_INET6 && addrs.is_choice && kith_nss_begins_with_six() &&
+	    ask(name, 4, &four) == NSS_STATUS_SUCCESS)
+		kith_nss_order(&addrs, &four, &unused);
 	if (addrs.count == 0)
 		return failed(status, error, h_error);
 	/* One NULL ends the addresses, and is the list of aliases, too. */
