@@ -120,9 +120,12 @@ def srv_additional(host):
 
 
 def getaddrinfo(host):
+    """A lookup of both families may map IPv4 addresses and omit IPv6 ones, so IPv6 gets a second lookup."""
     environment = {**os.environ, "LD_LIBRARY_PATH": NSS_DIRECTORY, "KITH_DNS_SOCKET": host.socket + ".dns"}
-    lines = output(host, "getent", "-s", "hosts:kith", "ahosts", NAME, env=environment)
-    return (Target(words[0]) for words in lines if words[1] == "STREAM")
+    lines = (words for database in ("ahosts", "ahostsv6")
+             for words in output(host, "getent", "-s", "hosts:kith", database, NAME, env=environment))
+    return map(Target, dict.fromkeys(words[0].removeprefix("::ffff:") for words in lines
+                                     if words[1] == "STREAM"))
 
 
 def native_targets(instances):
