@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "host/clock.h"
 #include <kith/broadcast.h>
+#include <kith/trust.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,14 +15,14 @@ struct kith_agent_queued {
 	enum kith_agent_event_kind kind;
 	bool has_detail;
 	struct kith_event detail;
-	char name[KITH_NAME_MAX + 1];
+	char name[KITH_NAME_MAX + 1], zone[KITH_ZONE_MAX + 1];
 	char text[];
 };
 
 struct kith_agent_name {
 	struct kith_mid mid;
 	bool is_reached; /* as the program last saw it */
-	char name[KITH_NAME_MAX + 1];
+	char name[KITH_NAME_MAX + 1], zone[KITH_ZONE_MAX + 1];
 };
 
 static bool is_reached(const struct kith_node *node, const struct kith_member *m)
@@ -60,6 +61,7 @@ static void remember_name(struct kith_agent_events *q, const struct kith_node *n
 	}
 	q->names[at].mid = m->mid;
 	snprintf(q->names[at].name, sizeof q->names[at].name, "%s", m->name);
+	snprintf(q->names[at].zone, sizeof q->names[at].zone, "%s", m->zone);
 }
 
 static void push(struct kith_agent_events *q, enum kith_agent_event_kind kind, const char *text,
@@ -81,8 +83,10 @@ static void push(struct kith_agent_events *q, enum kith_agent_event_kind kind, c
 	if (detail != NULL) {
 		e->has_detail = true;
 		e->detail = *detail;
-		if (find_name(q, &detail->mid, &at))
-			memcpy(e->name, q->names[at].name, sizeof e->name);
+	}
+	if (detail != NULL && find_name(q, &detail->mid, &at)) {
+		memcpy(e->name, q->names[at].name, sizeof e->name);
+		memcpy(e->zone, q->names[at].zone, sizeof e->zone);
 	}
 	if (q->count++ == 0)
 		q->first = e;
@@ -268,6 +272,18 @@ void kith_agent_warn(struct kith_agent_events *q, const char *format, ...)
 	push(q, KITH_AGENT_WARNING, text, NULL);
 }
 
+/* Programs may rely on a member in every service event. */
+static struct kith_member forgotten_owner(const struct kith_agent_queued *e)
+{
+	return (struct kith_member){.mid = e->detail.mid,
+				    .name = e->name,
+				    .zone = e->zone,
+				    .status = KITH_STATUS_LEFT,
+				    .heard = KITH_NEVER,
+				    .released = KITH_NEVER,
+				    .rtt = -1};
+}
+
 const struct kith_agent_event *kith_agent_events_take(struct kith_agent_events *q,
 						      const struct kith_node *node)
 {
@@ -293,6 +309,10 @@ const struct kith_agent_event *kith_agent_events_take(struct kith_agent_events *
 		q->event.detail = &e->detail;
 		if (kith_node_member(node, &e->detail.mid, &q->member) == 0)
 			q->event.member = &q->member;
+	}
+	if (e->kind == KITH_AGENT_SERVICE && q->event.member == NULL) {
+		q->member = forgotten_owner(e);
+		q->event.member = &q->member;
 	}
 	return &q->event;
 }

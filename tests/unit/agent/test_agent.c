@@ -241,6 +241,26 @@ static void tags_and_services_reach_the_peer(void **state)
 	assert_null(await(0, "b", "reaped")->member);
 }
 
+static void a_removal_names_its_owner_after_that_is_forgotten(void **)
+{
+	const struct kith_member *owner;
+	struct kith_member m;
+
+	start_both();
+	assert_int_equal(
+		kith_agent_register(agents[1], &(struct kith_agent_service){.name = "web"}), 0);
+	await(0, "b", "added");
+	kith_node_self(kith_agent_node(agents[1]), &m);
+	vanish(1);
+	await(0, "b", "failed");
+	assert_int_equal(kith_node_forget(kith_agent_node(agents[0]), kith_agent_now(), &m.mid), 0);
+	owner = await(0, "b", "removed")->member;
+	assert_non_null(owner);
+	assert_string_equal(owner->name, "b");
+	assert_non_null(owner->zone);
+	assert_int_equal(owner->status, KITH_STATUS_LEFT);
+}
+
 static void a_service_without_addresses_has_its_members(void **state)
 {
 	static const uint8_t empty_array[] = {0x90}; /* as older agents send it */
@@ -528,6 +548,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(tags_and_services_reach_the_peer, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_service_without_addresses_has_its_members, setup,
 						teardown),
+		cmocka_unit_test_setup_teardown(a_removal_names_its_owner_after_that_is_forgotten,
+						setup, teardown),
 		cmocka_unit_test_setup_teardown(a_restart_restores_members_and_raises_the_epoch,
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(a_system_call_filter_does_not_kill_it, setup,
