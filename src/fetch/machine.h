@@ -5,7 +5,7 @@
 
 #include <sys/socket.h>
 
-/* Returns true if the two IP addresses are equal, or both this machine's. It sends nothing. */
+/* Returns true if the two IP addresses are equal, or both this machine's. */
 bool kith_is_same_machine(const struct sockaddr *a, const struct sockaddr *b);
 
 #endif

@@ -202,15 +202,15 @@ def http_checks_name_their_codes_and_a_text(w):
 def a_role_check_follows_redirects_only_on_its_machine(w):
     if not os.path.exists(os.environ["KITH_CHECK"]):
         raise Skip("by design: kith is built without libcurl")
-    targets = {"path": "/end", "name": f"http://localhost{w.plain[9:]}/",
-               "other": f"http://{w.serve(None, '127.0.0.2')}/"}
+    # The kernel refuses TCP to a multicast address, so nothing leaves this host in any case.
+    targets = {"path": "/end", "own": f"http://{w.serve(None, '127.0.0.2')}/", "other": "http://224.0.0.1/"}
     w.kith("register", "role", "--check-interval", "1h", *(
         f"--check-tag={tag}=http://{w.plain}/307?to={url}" for tag, url in targets.items()))
     until(lambda: all(check["output"] != "not checked yet" for check in w.checks("role")))
     assert w.checks("role")[2]["output"] == "redirected to another machine"
     until(lambda: json.loads(w.kith("--json", "services", "--all", "role"))["services"][0]["tags"]
-          == ["path", "name"])
-    w.expect(({"HTTP": f"http://{w.plain}/307?to={targets['other']}"}, "passing", "200"))
+          == ["path", "own"])
+    w.expect(({"HTTP": f"http://{w.plain}/307?to={targets['other']}"}, "critical", "224.0.0.1|connect"))
     w.kith("deregister", "role")
 
 
