@@ -53,7 +53,7 @@ def files():
     signs(a, "gone", *TERMS)
     a.clock.set(1.5)
     a.kith("revoke", "gone")
-    check("a revocation does not shorten the successor's days", signs(a, "gone") == (True, 30))
+    check("the successor of a revoked host inherits neither", signs(a, "gone") == (False, 3650))
     signs(a, "renewed", *key_of(a, "r"), *TERMS)
     a.kith("renew", "renewed", "--file")
     days = logged()[1]
