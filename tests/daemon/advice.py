@@ -297,5 +297,26 @@ def replaced_host():
     check("nor does a name with one identity", revoke_on_terminal(a, "db", b"\n")[0] == 0)
 
 
+def revoked_predecessors():
+    clock, a = cluster()
+    old = Host("old", clock)
+    old.install(a.kith("ticket", *ROOT).stdout, "-n", "web")
+    old.start(a)
+    old.id = old.ask("status")["self"]["id"]
+    until(lambda: a.member(old.id).get("state") == "alive")
+    a.kith("revoke", "--ticket", a.member(old.id)["issuer"])
+    a.kith("forget", old.id, code=None)
+    new = admitted(clock, a, "web", "new")
+    check("a script may revoke the successor of a host that went with its ticket",
+          a.ask("revoke", "web")["id"] == new.id)
+    old = admitted(clock, a, "db", "first")
+    log = Path("prod.issued").read_text()
+    a.kith("revoke", "db")
+    Path("prod.issued").write_text(log)  # as another administrator has it
+    a.kith("forget", old.id, code=None)
+    new = admitted(clock, a, "db", "second")
+    check("and of a host that another administrator has revoked", a.ask("revoke", "db")["id"] == new.id)
+
+
 run(lifetimes, renewals, expiries, reissues, new_root, rotations, lost_renewer, pool_tickets,
-    shared_name, replaced_host)
+    shared_name, replaced_host, revoked_predecessors)
