@@ -145,7 +145,8 @@ SKIP = {
 STATUS = {"kith ping db-3": 1, "kith members state=failed$": 1}
 PAGE_STATUS = {("kith-troubleshooting.7", "kith status"): 1}
 # Commands that run until interrupted. They pass once they print their OUTPUT.
-ENDLESS = "kith services --all .*--on-change|kith watch|kith run|kith stats.*--every|kithd --dev|python3 <<"
+ENDLESS = ("kith services --all .*--on-change|kith watch|kith run|kith stats.*--every|kithd --dev"
+           "|python3 <<|curl -N ")
 # Commands that wait for the effect of the next command, which the reader types on another host.
 WAITS_FOR_NEXT = "kith wait 'member b failed'"
 OUTPUT = {
@@ -167,6 +168,7 @@ OUTPUT = {
     "kith services --all$": r"critical +api .*\npassing +backup .*\ndrained +web .*new disk",
     r"curl .*services\?|kith services web --json|python3 <<": "8080",
     "curl .*/metrics": "kith_members",
+    "curl -N ": '"session":"active"',
 }
 # Options that are appended to long simulations; the last value of an option wins.
 SMALL = {

@@ -3,6 +3,7 @@
 #include "base/addr.h"
 #include "base/list.h"
 #include "daemon/net/accept.h"
+#include "daemon/net/keepalive.h"
 #include "daemon/net/held.h"
 #include "daemon/net/listen.h"
 #include "daemon/net/local.h"
@@ -11,7 +12,6 @@
 #include "host/sockaddr.h"
 #include <errno.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -178,15 +178,9 @@ static void on_app(void *ctx, int fd)
 	add(control, fd, KITH_RPC_UNIX, kith_grants_access(control->grants, fd));
 }
 
-/* An idle client whose host has vanished would keep its slot for ever. */
 static void on_tcp(void *ctx, int fd)
 {
-	static const int on = 1, idle_s = 30, interval_s = 10, probes = 3;
-
-	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+	kith_keepalive_start(fd);
 	add(ctx, fd, KITH_RPC_TCP, KITH_ACCESS_FULL);
 }
 

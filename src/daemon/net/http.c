@@ -8,6 +8,7 @@
 #include "daemon/net/control.h"
 #include "daemon/net/http_admit.h"
 #include "daemon/net/http_head.h"
+#include "daemon/net/keepalive.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
 #include "query/front/consul/consul.h"
@@ -54,6 +55,8 @@ struct exchange {
 	struct kith_http_call *call;
 	struct kith_buf body;
 	bool has_begun, is_routed, is_gone, is_sending, is_stream;
+	bool is_session; /* its client need not read, so no limit on unread answers applies */
+	ev_timer keepalive; /* runs during a session over TCP */
 	size_t unsent; /* bytes of a stream's current part */
 	size_t held; /* bytes of its answer, until that is sent or given up */
 	char target[]; /* as it came: names in it may hold slashes */
@@ -131,9 +134,11 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int)
 
 		if (kith_clock_now() - first->since < patience)
 			return;
+		start_patience(h, first);
+		if (first->last != NULL && first->last->is_session)
+			continue;
 		h->host->limits.http_idle++;
 		(void)shutdown(first->fd, SHUT_RDWR); /* which the library notices */
-		start_patience(h, first);
 	}
 	ev_timer_stop(loop, timer);
 }
@@ -176,6 +181,13 @@ static void wake(struct exchange *e)
 	MHD_resume_connection(e->mhd);
 }
 
+static void end_call(struct exchange *e)
+{
+	if (e->call != NULL)
+		kith_change_end_session(&e->call->r, kith_clock_now());
+	kith_http_close(&e->call);
+}
+
 static void on_hung_up(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_httpd *h = io->data;
@@ -187,7 +199,7 @@ static void on_hung_up(struct ev_loop *, ev_io *io, int)
 
 		if (e == NULL)
 			continue; /* the library sees to it */
-		kith_http_close(&e->call);
+		end_call(e);
 		e->is_gone = true;
 		wake(e);
 	}
@@ -235,7 +247,7 @@ static void hold_body(struct exchange *e)
 {
 	e->unsent = e->call->body.len;
 	make_room(e->h, e->unsent);
-	hold(e, e->unsent);
+	hold(e, e->is_session ? 0 : e->unsent);
 }
 
 static enum MHD_Result answer(struct exchange *e)
@@ -246,6 +258,9 @@ static enum MHD_Result answer(struct exchange *e)
 
 	kith_httpd_log_denial(&e->h->peers, &e->client->addr, e->call->status);
 	e->is_stream = kith_http_is_stream(c);
+	e->is_session = e->is_stream && c->r.has_session;
+	if (e->is_session && e->client->addr.family != 0)
+		kith_keepalive_watch(e->h->host->loop, &e->keepalive, &e->client->fd);
 	r = e->is_stream ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 1024, read_stream, e, NULL)
 			 : MHD_create_response_from_buffer(c->body.len, c->body.p, MHD_RESPMEM_MUST_FREE);
 	if (r == NULL)
@@ -362,7 +377,8 @@ static void drop(struct exchange *e)
 		return;
 	e->h->host->limits.http_unrouted += !e->is_routed;
 	hold(e, 0);
-	kith_http_close(&e->call);
+	ev_timer_stop(e->h->host->loop, &e->keepalive);
+	end_call(e);
 	kith_buf_fini(&e->body);
 	free(e);
 }

@@ -2,7 +2,7 @@
 #include "query/calls/services.h"
 #include "base/shell.h"
 #include "query/request/access.h"
-#include "query/request/conn.h"
+#include "query/request/change.h"
 #include "query/services/losses.h"
 #include "query/services/offers_queue.h"
 #include "query/services/overrides.h"
@@ -31,6 +31,12 @@ void kith_services_write_backlog(struct kith_request *r, const char *id)
 
 	if (kith_node_services_queued(node, id[0] != '\0' ? id : NULL) > 0)
 		kith_write_key_u64(&r->w, "backlog", kith_node_services_queued(node, NULL));
+}
+
+/* The response to a session's registration over HTTP stays open, and reports the session's state. */
+static bool is_stream(const struct kith_request *r)
+{
+	return r->c == NULL;
 }
 
 /* "kept" is null if the answer has not waited for the disk. */
@@ -125,12 +131,18 @@ static void answer_service(struct kith_request *r)
 	end_answer(r, done);
 }
 
+static void answer_queued(struct kith_request *r)
+{
+	kith_reply_ok(r);
+	kith_reply_end(r);
+}
+
 static void answer_when_kept(struct kith_request *r, void (*answer)(struct kith_request *r))
 {
 	const struct done *done = r->wait.data;
 
 	kith_change_compare(r);
-	if (done->is_session && !done->is_lasting)
+	if (done->is_session && !done->is_lasting && !(r->has_session && is_stream(r)))
 		answer(r);
 	else
 		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer);
@@ -220,7 +232,7 @@ static void remember(struct done *done, const struct kith_definition *d, bool is
 
 static bool is_own_session(const struct kith_request *r, const struct kith_definition *d)
 {
-	return d->session != NULL && d->session == r->c;
+	return d->session == r;
 }
 
 void kith_services_import(struct kith_request *r)
@@ -235,7 +247,7 @@ void kith_services_import(struct kith_request *r)
 
 static struct kith_claimant claimant(const struct kith_request *r, const char *id)
 {
-	return (struct kith_claimant){id, kith_access_owner(r), r->c, r->caller.pid};
+	return (struct kith_claimant){id, kith_access_owner(r), r, r->caller.pid};
 }
 
 const char *kith_services_read_id(const struct kith_request *r, char id[KITH_SERVICE_ID_MAX + 1])
@@ -265,20 +277,28 @@ static bool enqueue(struct kith_request *r, struct kith_definition *d)
 	const struct kith_claimant who = claimant(r, d->id);
 	const struct kith_definition *known = kith_offers_find(offers, d->id);
 	const struct kith_definition *own = kith_offers_of_session(offers, &who);
+	/* After a restart, a waiting program does not overtake a holder whose end kithd would see. */
+	const bool is_behind = own != NULL && known != NULL && own != known &&
+			       kith_offer_awaits_client(known) && known->client_pid != 0;
 	const bool is_successor =
-		kith_change_conflict(r, known, KITH_CLAIM_SESSION) == KITH_CONFLICT_OTHER_SESSION &&
-		(d->program.is_lasting || kith_offer_is_yielding(known));
+		(is_behind ||
+		 kith_change_conflict(r, known, KITH_CLAIM_SESSION) == KITH_CONFLICT_OTHER_SESSION) &&
+		(d->program.is_lasting || is_stream(r) || kith_offer_is_yielding(known));
 	int rc;
 
 	d->program.has_drained = own != NULL && own->program.has_drained;
 	d->program.is_heir |= own != NULL && own->program.is_heir;
 	if (!is_successor && (own == known || !d->program.has_drained))
 		return false;
-	rc = kith_offers_enqueue(offers, d, r->c);
-	r->c->has_session |= rc >= 0;
+	rc = kith_offers_enqueue(offers, d, r);
+	r->has_session |= rc >= 0;
 	if (rc >= 0 && kith_offers_yield(offers, r->t.now, d->id) &&
 	    is_own_session(r, kith_offers_find(offers, d->id)))
 		return false;
+	if (rc >= 0 && is_stream(r)) {
+		kith_wait_for_disk(r, KITH_RPC_KEEP_SERVICES, answer_queued);
+		return true;
+	}
 	if (rc > 0 && d->owner.is_app)
 		kith_access_owe(r); /* a refusal is free, but this one is written to disk */
 	if (rc >= 0) {
@@ -305,9 +325,9 @@ void kith_services_register(struct kith_request *r)
 
 	if (done == NULL)
 		return;
-	if (is_session && r->c == NULL) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "a session registration needs an RPC connection",
-				  "use kith run --service NAME:PORT -- COMMAND, or a TTL check");
+	if (is_session && r->retry.stage != KITH_RETRY_NO_KEY) {
+		kith_reply_refuse(r, KITH_CALL_USAGE, "a session registration takes no idempotency key",
+				  "it ends with its connection, so it is safe to repeat");
 		return;
 	}
 	rc = kith_definition_read(r->args, &d, why, sizeof(why));
@@ -341,14 +361,14 @@ void kith_services_register(struct kith_request *r)
 		kith_losses_add(&done->losses, known, &d);
 	rc = kith_offers_put(r->s->host.offers, r->t.now, &d,
 			     is_session ? KITH_OFFER_SESSION : KITH_OFFER_REGISTERED,
-			     is_session ? r->c : NULL);
+			     is_session ? r : NULL);
 	if (rc != 0) {
 		kith_services_refuse(r, &d, rc);
 		return;
 	}
 	if (is_session) {
-		r->c->has_session = true;
-		kith_offers_dequeue(r->s->host.offers, &d, r->c);
+		r->has_session = true;
+		kith_offers_dequeue(r->s->host.offers, &d, r);
 	}
 	remember(done, &d, is_session);
 	done->is_lasting = d.program.is_lasting;
@@ -430,7 +450,7 @@ void kith_services_deregister(struct kith_request *r)
 	if (has_crashed)
 		kith_crashes_add(r->s, known);
 	if (known != kith_offers_find(offers, done->id))
-		kith_offers_dequeue(offers, known, r->c);
+		kith_offers_dequeue(offers, known, r);
 	else if (has_crashed)
 		kith_offers_end_session_of(offers, r->t.now, known);
 	else if (!kith_offers_hand_over(offers, r->t.now, done->id))

@@ -153,7 +153,7 @@ static void report(struct kith_request *r, const struct kith_checked *c, enum ki
 	done->health = health;
 	needs_disk = (c->health != health || strcmp(c->output, KITH_CHECKS_UNCHECKED) == 0 ||
 		      (health == KITH_SERVICE_CRITICAL && r->s->is_unstored[KITH_RPC_KEEP_SERVICES])) &&
-		     (offer == NULL || offer->session == NULL || offer->session != r->c);
+		     (offer == NULL || offer->session != r);
 	if (kith_checks_report(kith_offers_checks(offers), r->t.now, done->check, health, note) != 0) {
 		kith_reply_refuse(r, KITH_CALL_REFUSED, "kithd runs this check itself",
 				  "only a TTL check accepts reports: add --check-ttl 30s to the "

@@ -2,7 +2,6 @@
 #include "query/request/change.h"
 #include "query/request/access.h"
 #include "query/request/audit.h"
-#include "query/request/conn.h"
 #include "query/request/reply.h"
 
 #include <string.h>
@@ -107,7 +106,7 @@ static struct kith_retry_step put_off(struct kith_request *r)
 	const bool must_retry = r->c != NULL && kith_arg_flag(r, "session") && !r->s->is_leaving;
 
 	if (r->c != NULL && is_among(r, removals) &&
-	    (r->c->has_session || kith_arg_flag(r, "lasting"))) {
+	    (r->has_session || kith_arg_flag(r, "lasting"))) {
 		kith_retry_end(&r->s->retries, &r->retry);
 		kith_wait(r, &until_exit, KITH_NEVER);
 		return (struct kith_retry_step){.action = KITH_RETRY_WAIT};
@@ -132,10 +131,6 @@ struct kith_retry_step kith_change_admit(struct kith_request *r,
 			       KITH_ACCESS_TOO_FAST_HINT);
 	if (r->retry.stage == KITH_RETRY_NO_KEY || kith_change_only_lists(r))
 		return step;
-	if (kith_arg_flag(r, "session"))
-		return refusal(r, KITH_CALL_USAGE,
-			       "a session registration takes no idempotency key",
-			       "it ends with its connection, so it is safe to repeat");
 	if (r->call != NULL && r->call->is_query)
 		return refusal(r, KITH_CALL_USAGE,
 			       "a query takes no idempotency key: its answers are not stored",
@@ -170,9 +165,16 @@ enum kith_conflict kith_change_conflict(const struct kith_request *r,
 	if (kith_offer_awaits_client(known) && claim == KITH_CLAIM_SESSION &&
 	    (known->client_pid == r->caller.pid || !kith_offers_is_held(r->s->host.offers, known)))
 		return KITH_CONFLICT_NONE;
-	if (known->session != r->c)
+	if (known->session != r)
 		return KITH_CONFLICT_OTHER_SESSION;
 	return claim == KITH_CLAIM_SESSION ? KITH_CONFLICT_NONE : KITH_CONFLICT_OWN_SESSION;
+}
+
+void kith_change_end_session(struct kith_request *r, kith_us now)
+{
+	if (r->has_session)
+		kith_offers_session_over(r->s->host.offers, now, r);
+	r->has_session = false;
 }
 
 static void answer_absent(struct kith_request *r)

@@ -36,6 +36,8 @@ void kith_change_compare(struct kith_request *r);
 /* `known` is the offer that has the id, or NULL. */
 enum kith_conflict kith_change_conflict(const struct kith_request *r,
 					const struct kith_definition *known, enum kith_claim claim);
+/* Withdraws the services of the client's session, if it has one. */
+void kith_change_end_session(struct kith_request *r, kith_us now);
 /* If the request waits afterwards, hold the reply until that ends. Status 0 abandons the request. */
 void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes reply);
 /* For a removal whose target is absent. While changes of this kind are unstored, it may repeat one

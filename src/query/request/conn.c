@@ -23,9 +23,7 @@ static void drop_sub(struct kith_conn *c, struct kith_sub *sub)
 
 void kith_conn_end_session(struct kith_conn *c)
 {
-	if (c->has_session)
-		kith_offers_session_over(c->request.s->host.offers, c->request.s->t.now, c);
-	c->has_session = false;
+	kith_change_end_session(&c->request, c->request.s->t.now);
 	while (c->sub_count > 0)
 		drop_sub(c, &c->subs[--c->sub_count]);
 }

@@ -54,7 +54,6 @@ struct kith_conn {
 	bool is_choked;          /* output waits: no next request */
 	bool has_asked_to_leave; /* and was answered */
 	bool is_reserve;         /* it may not watch, so that short calls always find a place */
-	bool has_session;        /* offers live as long as it is connected */
 
 	struct kith_sub subs[KITH_RPC_STREAMS_MAX + 1];
 	uint32_t sub_count, last_sub_id;

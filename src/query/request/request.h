@@ -32,7 +32,7 @@ struct kith_wait {
 struct kith_request {
 	struct kith_app *s;
 	const struct kith_front *front;
-	struct kith_conn *c; /* NULL: the client has no lasting connection */
+	struct kith_conn *c; /* NULL over HTTP */
 	struct kith_rpc_caller caller;
 	enum kith_access access;
 	const char *denial, *denial_hint; /* why the client may change nothing, or NULL */
@@ -59,6 +59,7 @@ struct kith_request {
 	bool is_unchanged;	  /* it succeeded, but all was as it asked for already */
 	bool is_unstored;	  /* it took effect, but did not reach the disk */
 	struct kith_wait wait;
+	bool has_session; /* services last until kith_change_end_session(); `r` is their session */
 };
 
 /* Returns whether a request that ended with this status changed nothing. The outcome of a lost

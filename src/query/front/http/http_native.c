@@ -5,6 +5,8 @@
 #include "base/time.h"
 #include "directory/failover.h"
 #include "query/codec/json.h"
+#include "query/front/http/http_request.h"
+#include "query/front/http/http_session.h"
 #include "query/request/reply.h"
 #include "query/request/wait.h"
 #include "query/state/changes.h"
@@ -12,6 +14,7 @@
 #include "query/state/filter.h"
 #include "query/state/members.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* --- what is waited for ---------------------------------------------------------------------- */
@@ -234,6 +237,20 @@ void kith_http_native_refuse(struct kith_http_call *c, unsigned status, const ch
 	(void)kith_write_done(&w);
 }
 
+void kith_http_refuse_target(struct kith_http_call *c, const char *target, int error)
+{
+	char text[128] = "the path or query string is malformed";
+
+	if (error == KITH_ETOOBIG)
+		snprintf(text, sizeof(text),
+			 "the URL has too many parts: use at most %d query arguments and %d path segments",
+			 KITH_HTTP_ARGS_MAX, KITH_HTTP_SEGMENTS_MAX);
+	if (strncmp(target, "/kith/", 6) == 0)
+		kith_http_native_refuse(c, 400, "usage", text, "");
+	else
+		kith_http_say(c, 400, text);
+}
+
 /* The envelope's first words, for who does not read the body: proxies, and shells. */
 static void write_headers(struct kith_http_call *c, uint64_t index)
 {
@@ -249,10 +266,16 @@ static void write_headers(struct kith_http_call *c, uint64_t index)
 	kith_http_header(c, "Cache-Control", "no-store");
 }
 
-static void begin_reply(struct kith_request *r, const char *)
+static void begin_reply(struct kith_request *r, const char *error)
 {
-	kith_http_answer(kith_http_call_of(r), 0, KITH_HTTP_JSON);
-	kith_write_init(&r->w, &kith_form_json, &kith_http_call_of(r)->body);
+	struct kith_http_call *c = kith_http_call_of(r);
+
+	if (r->has_session && error[0] == '\0') {
+		kith_http_session_begin_event(c);
+		return;
+	}
+	kith_http_answer(c, 0, KITH_HTTP_JSON);
+	kith_write_init(&r->w, &kith_form_json, &c->body);
 }
 
 static void end_reply(struct kith_request *r)
@@ -262,6 +285,8 @@ static void end_reply(struct kith_request *r)
 	c->t = r->t;
 	c->status = r->status;
 	write_headers(c, r->index);
+	if (kith_http_is_stream(c) && r->has_session)
+		kith_http_session_end_event(c);
 	if (c->body.bad)
 		kith_http_native_refuse(c, 503, "no_memory", "kithd is out of memory", "");
 }
@@ -351,7 +376,7 @@ void kith_http_run_call(struct kith_http_call *c, const struct kith_call *call,
 	r->args = kith_tree_root(c->tree);
 	if (kith_call_check(r->call, r->args, why, sizeof(why)) != 0)
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "");
-	else
+	else if (kith_http_session_admit(c))
 		kith_request_run(r);
 }
 

@@ -31,5 +31,7 @@ bool kith_http_change_admit(struct kith_http_call *c);
 /* An error as the calls have it: for what is refused before there is a call. */
 void kith_http_native_refuse(struct kith_http_call *c, unsigned status, const char *code,
 			     const char *message, const char *hint);
+/* Answers for an error of kith_http_target_read(). */
+void kith_http_refuse_target(struct kith_http_call *c, const char *target, int error);
 
 #endif

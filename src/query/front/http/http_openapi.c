@@ -171,6 +171,12 @@ static void write_response(struct kith_writer *w, const struct kith_http_route *
 		else
 			kith_schema_write(w, "Refusal", NULL);
 		kith_write_end(w);
+		if (is_ok && kith_call_arg(call, kith_bytes_of("session")) != NULL) {
+			kith_write_key_map(w, KITH_HTTP_EVENTS);
+			kith_write_key(w, "schema");
+			kith_schema_write_result(w, "kith.session");
+			kith_write_end(w);
+		}
 		kith_write_end(w);
 	}
 	kith_write_end(w);

@@ -83,6 +83,26 @@ static void write_comment(struct kith_buf *body, const char *text)
 	kith_buf_add(body, "\n\n", 2);
 }
 
+void kith_http_answer_events(struct kith_http_call *c, unsigned status)
+{
+	kith_http_answer(c, status, KITH_HTTP_EVENTS "; charset=utf-8");
+	/* Without this, nginx holds the events until its buffer is full. */
+	kith_http_header(c, "X-Accel-Buffering", "no");
+}
+
+bool kith_http_read_heartbeat(struct kith_http_call *c)
+{
+	const uint64_t heartbeat_ms = kith_arg_u64(&c->r, "heartbeat_ms", HEARTBEAT_MS);
+
+	if (heartbeat_ms < HEARTBEAT_MS_MIN || heartbeat_ms > HEARTBEAT_MS_MAX) {
+		kith_reply_refuse(&c->r, KITH_CALL_USAGE, "'heartbeat_ms' must be 100 to 600000",
+				  "");
+		return false;
+	}
+	c->heartbeat_us = (kith_us)heartbeat_ms * KITH_MS;
+	return true;
+}
+
 static void answer(struct kith_http_call *c)
 {
 	const struct kith_directory *d = c->host->directory;
@@ -91,10 +111,8 @@ static void answer(struct kith_http_call *c)
 		refuse_full(&c->r);
 		return;
 	}
-	kith_http_answer(c, 200, KITH_HTTP_EVENTS "; charset=utf-8");
+	kith_http_answer_events(c, 200);
 	kith_http_header(c, "Cache-Control", "no-store");
-	/* Without this, nginx holds the events until its buffer is full. */
-	kith_http_header(c, "X-Accel-Buffering", "no");
 	if (kith_is_ready(d))
 		write_events(c);
 	else
@@ -160,14 +178,13 @@ static bool may_begin(struct kith_request *r)
 
 static void begin(struct kith_request *r, bool is_members)
 {
-	const uint64_t heartbeat_ms = kith_arg_u64(r, "heartbeat_ms", HEARTBEAT_MS);
 	struct kith_http_call *c = kith_http_call_of(r);
 	char why[KITH_EXPR_WHY_MAX];
 	const int rc = kith_services_are_known(r) ? join(c, is_members, why) : KITH_ENOMEM;
 
-	if (heartbeat_ms < HEARTBEAT_MS_MIN || heartbeat_ms > HEARTBEAT_MS_MAX) {
-		kith_reply_refuse(r, KITH_CALL_USAGE, "'heartbeat_ms' must be 100 to 600000", "");
-	} else if (rc == KITH_EINVAL) {
+	if (!kith_http_read_heartbeat(c))
+		return;
+	if (rc == KITH_EINVAL) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
 	} else if (rc == KITH_EFULL) {
 		refuse_full(r);
@@ -178,7 +195,6 @@ static void begin(struct kith_request *r, bool is_members)
 		kith_reply_refuse(r, KITH_CALL_REFUSED,
 				  "your user already follows 64 different queries", limit_hint);
 	} else {
-		c->heartbeat_us = (kith_us)heartbeat_ms * KITH_MS;
 		kith_list_append(c->streams, &c->in_streams);
 		kith_feeds_update(r->s);
 		answer(c);

@@ -21,4 +21,9 @@ bool kith_http_watch_is_due(const struct kith_http_call *c);
 /* Ends the call's watch, if it has one. */
 void kith_http_watch_close(struct kith_http_call *c);
 
+/* For any stream: begins an answer of events. */
+void kith_http_answer_events(struct kith_http_call *c, unsigned status);
+/* Sets c->heartbeat_us from the call's arguments. Returns false after a refusal. */
+bool kith_http_read_heartbeat(struct kith_http_call *c);
+
 #endif

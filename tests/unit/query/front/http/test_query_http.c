@@ -215,7 +215,7 @@ static void a_change_has_a_body(void **state)
 	w.body = "{\"name\":[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]}";
 	http_is(&w, "PUT /kith/v1/services/web-80", 400);
 	http_holds(&w, "nested too deeply");
-	w.body = "{\"name\":\"web\",\"session\":true}";
+	w.body = "{\"name\":\"web\",\"session\":true,\"lasting\":true}";
 	http_is(&w, "PUT /kith/v1/services/web-80", 400);
 	w.body = NULL;
 	http_is(&w, "DELETE /kith/v1/services/web-80", 200);
