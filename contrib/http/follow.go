@@ -33,31 +33,53 @@ var kithd = http.Client{Transport: &http.Transport{
 	},
 }}
 
-// call logs any error, and returns whether the request succeeded. read may be nil.
-func call(method, path, body string, read func(io.ReadCloser)) bool {
+// stream passes each event to handle, and returns false as soon as handle does. It logs any error.
+func stream(method, path, body string, handle func(data []byte) bool) bool {
 	request, _ := http.NewRequest(method, "http://kith/kith/v1"+path, strings.NewReader(body))
 	response, err := kithd.Do(request)
 	if err != nil {
 		log.Printf("%v; kithd must run, with a group of this user in control.app-group", err)
-		return false
+		return true
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(response.Body)
 		log.Printf("%s", text)
-		return false
+		return true
 	}
-	if read != nil {
-		read(response.Body)
+	silence := time.AfterFunc(timeout, func() { response.Body.Close() })
+	defer silence.Stop()
+	for lines := bufio.NewReader(response.Body); ; silence.Reset(timeout) {
+		line, err := lines.ReadString('\n')
+		if err != nil {
+			return true
+		}
+		if strings.HasPrefix(line, "data:") && !handle([]byte(line[5:])) {
+			return false
+		}
 	}
-	return true
 }
 
-func follow(stream io.ReadCloser) {
-	silence := time.AfterFunc(timeout, func() { stream.Close() })
-	defer silence.Stop()
+// events repeats the request whenever its stream ends.
+func events(method, path, body string, handle func(data []byte) bool) {
+	for stream(method, path, body, handle) {
+		time.Sleep(time.Second)
+	}
+}
+
+// register holds a connection. The service lasts as long as that, so it ends with this program.
+func register(name, port string) {
+	service := fmt.Sprintf(`{"name": %q, "port": %s, "session": true}`, name, port)
+	events("PUT", "/services/"+url.PathEscape(name+"-"+port), service, func(data []byte) bool {
+		var event struct{ Session string }
+		return json.Unmarshal(data, &event) != nil || event.Session != "removed"
+	})
+	log.Printf("%s was deregistered", name)
+}
+
+func follow(name string) {
 	instances := map[string]string{}
-	for lines := bufio.NewReader(stream); ; silence.Reset(timeout) {
+	events("GET", "/watch/services?name="+url.QueryEscape(name), "", func(data []byte) bool {
 		var batch struct {
 			Snapshot, More bool
 			Removed        []string
@@ -66,12 +88,9 @@ func follow(stream io.ReadCloser) {
 				Port  int
 			}
 		}
-		line, err := lines.ReadString('\n')
-		if err == nil && !strings.HasPrefix(line, "data:") {
-			continue
-		}
-		if err != nil || json.Unmarshal([]byte(line[5:]), &batch) != nil {
-			return
+		if err := json.Unmarshal(data, &batch); err != nil {
+			log.Print(err)
+			return true
 		}
 		if batch.Snapshot {
 			instances = map[string]string{}
@@ -90,30 +109,15 @@ func follow(stream io.ReadCloser) {
 			sort.Strings(all)
 			fmt.Println(strings.Join(all, " "))
 		}
-	}
+		return true
+	})
 }
 
 func main() {
 	name, port, other := os.Args[1], os.Args[2], os.Args[3]
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGINT, syscall.SIGTERM)
-	go func() {
-		for ; ; time.Sleep(time.Second) {
-			call("GET", "/watch/services?name="+url.QueryEscape(other), "", follow)
-		}
-	}()
-	own := url.PathEscape(name + "-" + port)
-	// The TTL takes a killed program out of the answers.
-	service := fmt.Sprintf(`{"name": %q, "port": %s, "checks": [{"kind": "ttl"}],
-		"deregister_after_ms": 60000}`, name, port)
-	for isRegistered := false; ; {
-		isRegistered = (isRegistered || call("PUT", "/services/"+own, service, nil)) &&
-			call("POST", "/checks/"+own, `{"health": "passing"}`, nil)
-		select {
-		case <-time.After(3 * time.Second):
-		case <-stop:
-			call("DELETE", "/services/"+own, "", nil)
-			return
-		}
-	}
+	go register(name, port)
+	go follow(other)
+	<-stop
 }

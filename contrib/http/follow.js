@@ -20,49 +20,40 @@ async function call(method, path, body) {
   return response.setEncoding("utf8");
 }
 
-async function follow(name) {
-  const instances = new Map();
-  let rest = "";
-  for await (const chunk of await call("GET", "/watch/services?name=" + encodeURIComponent(name))) {
-    const lines = (rest + chunk).split("\n");
-    rest = lines.pop();
-    for (const line of lines.filter((l) => l.startsWith("data:"))) {
-      const batch = JSON.parse(line.slice(5));
-      if (batch.snapshot) instances.clear();
-      for (const key of batch.removed) instances.delete(key);
-      for (const [key, s] of Object.entries(batch.services)) instances.set(key, `${s.addrs[0]}:${s.port}`);
-      if (!batch.more) console.log(instances.values().toArray().sort().join(" "));
-    }
-  }
-}
-
-async function stayRegistered(name, port, signal) {
-  const own = encodeURIComponent(`${name}-${port}`);
-  // The TTL takes a killed program out of the answers.
-  const service = { name, port, checks: [{ kind: "ttl" }], deregister_after_ms: 60000 };
-  let isRegistered = false;
-  while (!signal.aborted) {
+// Yields the events of a stream, and repeats the request whenever that stream ends.
+async function* events(method, path, body) {
+  for (; ; await sleep(1000)) {
     try {
-      if (!isRegistered) await call("PUT", "/services/" + own, service).then(text);
-      await call("POST", "/checks/" + own, { health: "passing" }).then(text);
-      isRegistered = true;
+      let rest = "";
+      for await (const chunk of await call(method, path, body)) {
+        const lines = (rest + chunk).split("\n");
+        rest = lines.pop();
+        for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice(5));
+      }
     } catch (error) {
       console.error(error.message);
-      isRegistered = false;
     }
-    await sleep(3000, null, { signal }).catch(() => {});
-  }
-  await call("DELETE", "/services/" + own);
-}
-
-async function main(name, port, other) {
-  const stop = new AbortController();
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stop.abort());
-  stayRegistered(name, Number(port), stop.signal).then(() => process.exit());
-  for (;;) {
-    await follow(other).catch((error) => console.error(error.message));
-    await sleep(1000);
   }
 }
 
-main(...process.argv.slice(2));
+// The service lasts as long as the connection, so it ends with this program.
+async function register(name, port) {
+  const path = "/services/" + encodeURIComponent(`${name}-${port}`);
+  for await (const event of events("PUT", path, { name, port, session: true }))
+    if (event.session === "removed") return console.error(name, "was deregistered");
+}
+
+async function follow(name) {
+  const instances = new Map();
+  for await (const batch of events("GET", "/watch/services?name=" + encodeURIComponent(name))) {
+    if (batch.snapshot) instances.clear();
+    for (const key of batch.removed) instances.delete(key);
+    for (const [key, s] of Object.entries(batch.services)) instances.set(key, `${s.addrs[0]}:${s.port}`);
+    if (!batch.more) console.log(instances.values().toArray().sort().join(" "));
+  }
+}
+
+const [name, port, other] = process.argv.slice(2);
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit());
+register(name, Number(port));
+follow(other);

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The programs of contrib/http register and follow a service through a pause, and a crash of kithd."""
+"""The programs of contrib/http share an id, and follow a service through a pause and a crash of kithd."""
 
 import os
 import pathlib
@@ -9,7 +9,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 
 import http_lib
 from harness import NO_NODE, Skip, has_node
@@ -30,32 +29,49 @@ def names_the_missing_setting(d, command):
         program.wait()
 
 
-def run(d, *command, pause_s=0):
+def run(d, *command):
     def shows(line):
         until(lambda: (d.home / "out").read_text().splitlines()[-1:] == [line])
 
+    def start(name):
+        with open(d.home / name, "w") as out:
+            programs.append(subprocess.Popen(
+                [*command, "web", "8080", "db"], stdout=out, stderr=subprocess.STDOUT if programs else None,
+                env={**os.environ, "KITH_HTTP_SOCKET": d.home / d.socket_name}))
+        return programs[-1]
+
+    def streams(count):
+        until(lambda: d.counter("http", "waiting") == count)
+
+    programs = []
     names_the_missing_setting(d, command)
     d.kith("register", "db:1", "--id", "one")
-    with open(d.home / "out", "w") as out:
-        program = subprocess.Popen([*command, "web", "8080", "db"], stdout=out,
-                                   env={**os.environ, "KITH_HTTP_SOCKET": d.home / d.socket_name})
+    program = start("out")
     try:
         until(lambda: [s["port"] for s in d.call("GET", "services?name=web")["services"]] == [8080])
         shows("127.0.0.1:1")
         program.send_signal(signal.SIGSTOP)
-        time.sleep(pause_s)
         program.send_signal(signal.SIGCONT)
         d.kill_and_restart()
         d.kith("register", "db:2", "--id", "two")
         shows("127.0.0.1:1 127.0.0.1:2")
         d.kith("deregister", "one")
         shows("127.0.0.1:2")
+        streams(2)
+        sibling = start("sibling")
+        streams(4)
         program.terminate()
         assert program.wait(PATIENCE_S) == 0
-        assert d.call("GET", "services?name=web&all")["total"] == 0
+        streams(2)
+        assert d.call("GET", "services?name=web")["total"] == 1
+        d.kith("deregister", "web-8080")
+        until(lambda: "web was deregistered" in (d.home / "sibling").read_text())
+        streams(1)
+        assert d.call("GET", "services?name=web&all")["total"] == 0 and sibling.poll() is None
     finally:
-        program.kill()
-        program.wait()
+        for program in programs:
+            program.kill()
+            program.wait()
 
 
 def skip_without(least, program, option):
@@ -69,7 +85,7 @@ def skip_without(least, program, option):
 
 
 def python(d):
-    run(d, sys.executable, EXAMPLES / "follow.py", pause_s=3.1)  # longer than its wait for a signal
+    run(d, sys.executable, EXAMPLES / "follow.py")
 
 
 def node(d):
