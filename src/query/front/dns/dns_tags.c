@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/dns/dns_tags.h"
+#include "base/ascii.h"
 #include "query/front/dns/dns_name.h"
 
 #include <string.h>
@@ -12,6 +13,16 @@ static bool has_tag(struct kith_bytes tags, struct kith_bytes wanted)
 		if (kith_fold_compare(tag, wanted) == 0)
 			return true;
 	return false;
+}
+
+/* Returns true if this dot lies within a version, so that 1.2.1 is never the tags 1.2 and 1. */
+static bool is_in_version(struct kith_bytes labels, size_t dot)
+{
+	size_t end = dot + 1;
+
+	while (end < labels.len && kith_is_digit(labels.p[end]))
+		end++;
+	return kith_is_digit(labels.p[dot - 1]) && (end == labels.len || labels.p[end] == '.');
 }
 
 /* Takes tags off the end of the labels. is_left[n] means that some tags account for all but n bytes. */
@@ -30,10 +41,13 @@ enum kith_dns_match kith_dns_match_tags(struct kith_bytes tags, struct kith_byte
 		for (size_t at = 0; is_left[rest.len] && kith_text_next(tags, &at, &tag);) {
 			if (kith_fold_compare(tag, rest) == 0)
 				return KITH_DNS_MATCH_SEVERAL;
-			if (kith_dns_is_above(tag, rest))
-				is_left[rest.len - tag.len - 1] = true;
-			else if (kith_dns_is_above(rest, tag))
+			if (kith_dns_is_above(tag, rest)) {
+				const size_t dot = rest.len - tag.len - 1;
+
+				is_left[dot] = !is_in_version(labels, dot);
+			} else if (kith_dns_is_above(rest, tag)) {
 				best = KITH_DNS_MATCH_ABOVE;
+			}
 		}
 	}
 	return best;

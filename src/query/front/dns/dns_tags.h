@@ -2,7 +2,7 @@
 /*
  * query/front/dns/dns_tags.h: matches the labels before a service's name with the tags of an instance.
  *
- * A tag may contain dots, so "primary.1.2" may be one tag, or the tags primary and 1.2, or three tags.
+ * A tag may contain dots, so "primary.1.2" may be one tag, or the tags primary and 1.2.
  * The labels are one tag if any instance of the service has that tag, whatever its health.
  */
 #ifndef KITH_QUERY_DNS_TAGS_H

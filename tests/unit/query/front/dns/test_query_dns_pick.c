@@ -73,6 +73,20 @@ static void a_tag_with_a_dot_keeps_its_name(void **)
 	assert_true(is_empty_parent("x.y"));
 }
 
+static void a_version_is_not_split(void **)
+{
+	db[0]->tags = DNS_MSGPACK("\x95\xA1"
+				  "1\xA3"
+				  "1.2\xA2v3\xA4prod\xA2"
+				  "4x");
+	assert_non_null(strstr(answer("1.2.1"), "NXDOMAIN"));
+	assert_non_null(strstr(answer("1.1"), "NXDOMAIN"));
+	assert_non_null(strstr(answer("prod.v3.1.2"), "NXDOMAIN"));
+	names_only("prod.1.2", "10.0.0.1");
+	names_only("1.2.prod.1", "10.0.0.1");
+	names_only("1.v3.4x", "10.0.0.1");
+}
+
 enum {
 	DRAWS = 4200,
 	FIRST_ADDRESS_AT = 12 + 23 + 12
@@ -145,6 +159,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_name_holds_several_tags, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_tag_with_a_dot_keeps_its_name, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_version_is_not_split, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(the_first_address_is_drawn_by_weight, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(a_warm_up_lowers_the_share_of_the_default_weight,
