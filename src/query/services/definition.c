@@ -436,12 +436,16 @@ static int read_warm_up(struct reading *g, struct kith_value map)
 	kith_text_init(&t, text, sizeof(text));
 	kith_text_u64(&t, ms % 1000 == 0 ? ms / 1000 : ms);
 	kith_text_str(&t, ms % 1000 == 0 ? "s" : "ms");
-	if (ms > 0)
-		return kith_meta_put(g->d, key, text) ? 0 : too_big(g);
+	if (ms > 0 && !kith_meta_put(g->d, key, text))
+		return too_big(g);
 	kith_definition_def(g->d, &def);
 	given = kith_meta_get(def.meta, KITH_META_WARM_UP);
 	if (given.len > 0 && (kith_duration_scan(given, &us) != 0 || us > KITH_WARM_UP_MAX_US))
 		return object(g, "meta", "must give kith-warm-up a time of at most one day, such as 30s");
+	/* The undrain of one checker would lower the server's weight for the whole cluster. */
+	if (us > 0 && kith_meta_has_mark(def.meta, KITH_META_EXTERNAL))
+		return object(g, ms > 0 ? "warm_up_ms" : "meta",
+			      "cannot warm up an external service; remove the warm-up");
 	return 0;
 }
 

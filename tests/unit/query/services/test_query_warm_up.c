@@ -99,6 +99,20 @@ static void a_bad_time_is_refused(void **)
 	assert_null(kith_offers_find(offers, "db"));
 }
 
+#define EXTERNAL                                                                                   \
+	"{'name':'db','external':true,'addrs':['10.0.0.9'],'checks':[{'kind':'tcp','target':'db:"  \
+	"1'}],"
+
+static void an_external_service_cannot_warm_up(void **)
+{
+	assert_int_equal(try_register(EXTERNAL "'warm_up_ms':10000}"), KITH_EINVAL);
+	assert_string_equal(why,
+			    "'warm_up_ms' cannot warm up an external service; remove the warm-up");
+	assert_int_equal(try_register(EXTERNAL "'meta':{'kith-warm-up':'10s'}}"), KITH_EINVAL);
+	assert_string_equal(why, "'meta' cannot warm up an external service; remove the warm-up");
+	assert_int_not_equal(try_register(EXTERNAL "'warm_up_ms':0}"), KITH_EINVAL);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -109,6 +123,7 @@ int main(void)
 		TEST(only_a_reboot_begins_it_again),
 		TEST(a_check_that_a_long_stop_has_reset_is_no_failure),
 		TEST(a_bad_time_is_refused),
+		TEST(an_external_service_cannot_warm_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
