@@ -83,12 +83,23 @@ void kith_offers_dequeue(struct kith_offers *o, const struct kith_definition *d,
 		kith_offers_dequeue_at(o, place);
 }
 
+/* Workers that share a port have served all along. A stop or a drain announces a new program. */
+static struct kith_warmth warmth_for(const struct kith_offers *o, const struct kith_definition *q)
+{
+	const struct kith_definition *holder = kith_offers_find(o, q->id);
+
+	if (holder == NULL || holder->port != q->port || holder->is_stopping || holder->is_drained)
+		return (struct kith_warmth){};
+	return holder->warmth;
+}
+
 /* The rules for applications apply again, because other services have come since. */
 static bool promote(struct kith_offers *o, kith_us now, uint32_t place)
 {
 	struct kith_definition *q = o->queue[place];
 	struct kith_owner_refusal no;
 
+	q->warmth = warmth_for(o, q);
 	if (q->program.has_drained || !kith_owner_confine(o, q, &no) ||
 	    kith_offers_put(o, now, q, KITH_OFFER_SESSION, q->session) != 0)
 		return false;

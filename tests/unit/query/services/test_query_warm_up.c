@@ -2,6 +2,7 @@
 /* The weight that a service is published with while it warms up. */
 #include "directory/weights.h"
 #include "published_fixture.h"
+#include "query/services/offers_in.h"
 
 #define CHECKED "'checks':[{'kind':'tcp','target':'1','interval_ms':1000000}]"
 
@@ -68,6 +69,37 @@ static void a_repeated_registration_does_not_begin_it_again(void **)
 	assert_int_equal(share_at(now + 3 * KITH_SECOND), 30);
 }
 
+/* Returns the share of a queued program that takes the id from a warm holder of port 1. */
+static unsigned share_of_successor(uint16_t port, bool is_stopping, bool is_drained)
+{
+	static const char first = 0, second = 0;
+	const kith_us later = now + 20 * KITH_SECOND;
+	struct kith_definition d;
+	unsigned share;
+
+	must_register("{'name':'db','port':1,'warm_up_ms':10000}");
+	kith_definition_copy(&d, kith_offers_find(offers, "db"));
+	assert_int_equal(kith_offers_put(offers, now, &d, KITH_OFFER_SESSION, &first), 0);
+	d.port = port;
+	assert_int_equal(kith_offers_enqueue(offers, &d, &second), 1);
+	assert_int_equal(share_at(later), 100);
+	kith_offers_get(offers, "db")->is_stopping = is_stopping;
+	kith_offers_get(offers, "db")->is_drained = is_drained;
+	node->put_count = 0;
+	assert_true(kith_offers_hand_over(offers, later, "db"));
+	share = share_at(later);
+	assert_int_equal(kith_offers_drop(offers, later, "db"), 0);
+	return share;
+}
+
+static void a_successor_on_the_same_port_stays_warm(void **)
+{
+	assert_int_equal(share_of_successor(1, false, false), 100);
+	assert_int_equal(share_of_successor(2, false, false), 1);
+	assert_int_equal(share_of_successor(1, true, false), 1);
+	assert_int_equal(share_of_successor(1, false, true), 1);
+}
+
 static void only_a_reboot_begins_it_again(void **)
 {
 	must_register("{'name':'db','warm_up_ms':10000}");
@@ -120,6 +152,7 @@ int main(void)
 		TEST(an_older_peer_sees_both_weights_rise),
 		TEST(a_recovery_and_an_undrain_begin_it_again),
 		TEST(a_repeated_registration_does_not_begin_it_again),
+		TEST(a_successor_on_the_same_port_stays_warm),
 		TEST(only_a_reboot_begins_it_again),
 		TEST(a_check_that_a_long_stop_has_reset_is_no_failure),
 		TEST(a_bad_time_is_refused),
