@@ -214,6 +214,16 @@ def a_role_check_follows_redirects_only_on_its_machine(w):
     w.kith("deregister", "role")
 
 
+def a_role_check_inherits_neither_codes_nor_a_text(w):
+    url = f"http://{w.plain}/401?to=/"
+    for flag in "--check-codes=401", "--check-contains=GET":
+        role = "register", "role", f"--check-tag=primary={url}", flag
+        assert "not a role check" in w.kith(*role, "--check-tcp=1", code=2)
+        w.kith(*role, "--check-http", url)
+        assert ["codes" in check or "contains" in check for check in w.checks("role")] == [True, False]
+    w.kith("deregister", "role")
+
+
 def targets_have_the_spellings_of_go(w):
     port = w.plain[10:]
     urls = [f"http://[127.0.0.1]:{port}/", f"HTTP://[localhost]:{port}", f"http://:{port}/a b",
@@ -540,6 +550,7 @@ def a_large_import_replays_as_done(w):
 
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, a_role_check_follows_redirects_only_on_its_machine,
+         a_role_check_inherits_neither_codes_nor_a_text,
          each_way_of_registering_takes_a_warm_up,
          http_checks_name_their_codes_and_a_text, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,

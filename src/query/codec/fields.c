@@ -118,12 +118,14 @@ static void write_field(struct kith_writer *w, struct kith_field_source source,
 	kith_write_end(w);
 }
 
-/* A TTL is its check's interval. Only a result grants a tag, and the first failure removes it. */
+/* A TTL is its check's interval. Only a result grants a tag, and the first failure removes it.
+ * The expected response is the health check's, so that its 401 cannot grant a role. */
 static bool is_fixed(enum kith_field_id field, enum kith_field_id id)
 {
 	if (field == KITH_FIELD_CHECK_TAG)
 		return id == KITH_FIELD_CHECK_FAILURES || id == KITH_FIELD_CHECK_WARN_AFTER ||
-		       id == KITH_FIELD_CHECK_INITIAL;
+		       id == KITH_FIELD_CHECK_INITIAL || id == KITH_FIELD_CHECK_CODES ||
+		       id == KITH_FIELD_CHECK_CONTAINS;
 	return field == KITH_FIELD_CHECK_TTL && id == KITH_FIELD_CHECK_INTERVAL;
 }
 
@@ -176,7 +178,8 @@ static bool is_used(struct kith_field_source source, enum kith_field_id id)
 	for (enum kith_field_id field = 0; field < KITH_FIELD_COUNT; field++)
 		for (size_t i = 0;
 		     is_given_kind(source, field) && source.get(source.ctx, field, i, &v); i++)
-			if (applies_to(source, id, kith_field_kind_of(field, v.text)))
+			if (applies_to(source, id, kith_field_kind_of(field, v.text)) &&
+			    !is_fixed(field, id))
 				return true;
 	return false;
 }

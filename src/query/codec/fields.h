@@ -92,9 +92,11 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	X(CHECK_BODY, "body", TEXT, 1, KITH_CHECK_BODY_MAX, "check.body", 1, "", \
 	  SHARED, "check-body", "TEXT", "http", "body of the HTTP request") \
 	X(CHECK_CODES, "codes", TEXT, 1, KITH_CHECK_CODES_MAX, "check.codes", 1, "", \
-	  SHARED, "check-codes", "LIST", "http", "HTTP codes that pass, as in 200-299,401 (default 2xx)") \
+	  SHARED, "check-codes", "LIST", "http, not a role check", \
+	  "HTTP codes that pass, as in 200-299,401 (default 2xx)") \
 	X(CHECK_CONTAINS, "contains", TEXT, 1, KITH_CHECK_CONTAINS_MAX, "check.contains", 1, "", \
-	  SHARED, "check-contains", "TEXT", "http", "text that the HTTP response's body must contain") \
+	  SHARED, "check-contains", "TEXT", "http, not a role check", \
+	  "text that the HTTP response's body must contain") \
 	X(CHECK_NO_REDIRECTS, "no_redirects", SWITCH, 0, 0, "check.no-redirects", 1, "", \
 	  SHARED, "check-no-redirects", NULL, "http", "an HTTP redirect is a failure") \
 	X(CHECK_TLS, "tls", SWITCH, 0, 0, "check.tls", 1, "", \
