@@ -133,8 +133,25 @@ static void a_warm_up_lowers_the_share_of_the_default_weight(void **)
 		strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 25600 1 n1."));
 	assert_non_null(
 		strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 2560 1 db.n3."));
-	db[0]->weight = 10;
-	assert_non_null(strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), "SRV 1 10 1 n1."));
+}
+
+static void srv_has(const char *record)
+{
+	assert_non_null(strstr(dns_world_told(&w, "db.service.consul", DNS_SRV), record));
+}
+
+static void haproxy_sees_the_warm_up_of_a_larger_weight(void **)
+{
+	db[0]->weight = 100;
+	srv_has("SRV 1 100 1 n1.");
+	db[2]->meta = DNS_MSGPACK("\x81\xB3kith-weight-percent\xA3"
+				  "100");
+	srv_has("SRV 1 20000 1 n1.");
+	srv_has("SRV 1 200 1 db.n3.");
+	db[0]->weight = 655;
+	srv_has("SRV 1 65500 1 n1.");
+	db[0]->weight = 656;
+	srv_has("SRV 1 656 1 n1.");
 }
 
 static void an_instance_of_another_family_leaves_the_shares_in_proportion(void **)
@@ -169,6 +186,8 @@ int main(void)
 			tear_down),
 		cmocka_unit_test_setup_teardown(a_suspected_instance_stays_last_whatever_its_weight,
 						set_up, tear_down),
+		cmocka_unit_test_setup_teardown(haproxy_sees_the_warm_up_of_a_larger_weight, set_up,
+						tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
