@@ -250,6 +250,8 @@ def each_way_of_registering_takes_a_warm_up(w):
     assert w.kithd.json("/v1/agent/service/file")["Weights"]["Passing"] == 100
     assert "WarmUp" in w.put(REGISTER, {"Name": "bad", "WarmUp": "soon"}, 400)
     assert "--warm-up" in w.kith("register", "bad", "--warm-up", "2d", code=2)
+    (w.home / "warm.hcl").write_text('service { name = "bad" warm_up = 60 }')
+    assert "needs a unit" in w.kith("register", "--file", str(w.home / "warm.hcl"), code=2)
     w.kithd.conf.write_text("")
     w.kith("reload")
     for instance in "file", "flag", "consul", "own":

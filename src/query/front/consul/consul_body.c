@@ -121,14 +121,26 @@ static bool check_address(struct reading *g)
 		      "': use an IP address or a host name, without a port");
 }
 
+/* A number counts nanoseconds. Below a check's least interval, it was meant as seconds. */
+static bool take_warm_up(struct reading *g, struct kith_value service, uint64_t *ms)
+{
+	enum { NUMBER_NS_MIN = 100 * 1000 * 1000 };
+	uint64_t ns = 0;
+
+	if (kith_value_u64(kith_consul_get(service, "WarmUp"), &ns) && ns > 0 && ns < NUMBER_NS_MIN)
+		return refuse(blame(g, service, "WarmUp"), STATUS_BAD, "Invalid service: ", "WarmUp",
+			      " needs a unit; write it like \"60s\"");
+	return kith_consul_take_ms(g, service, "WarmUp", ms);
+}
+
 /* What a service says of itself in both ways of registering it; `place` has its address. */
 static bool write_said(struct reading *g, struct kith_value service, struct kith_value place)
 {
 	const char *problem;
-	uint64_t port = 0, warm_up_ms;
+	uint64_t port = 0, warm_up_ms = 0;
 
-	if (!kith_consul_take_ms(g, service, "WarmUp", &warm_up_ms) ||
-	    !take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &g->place.address) ||
+	if (!take_number(g, service, "Port", &port) || !take_text(g, place, "Address", &g->place.address) ||
+	    !take_warm_up(g, service, &warm_up_ms) ||
 	    !check_type(g, service, "Weights", KITH_TREE_MAP) ||
 	    !check_type(g, service, "Meta", KITH_TREE_MAP) ||
 	    !check_type(g, service, "TaggedAddresses", KITH_TREE_MAP) || !take_ports(g, service, &port))
