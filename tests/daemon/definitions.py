@@ -196,6 +196,8 @@ def http_checks_name_their_codes_and_a_text(w):
         refusal = w.put(REGISTER, {"Name": "bad", "Check": {"HTTP": url, "Interval": "1h", **bad}}, 400)
         assert f"'{next(iter(bad)).lower()}' of a check" in refusal, refusal
     assert "--check-codes" in w.kith("register", "bad", "--check-http", url, "--check-codes", "99", code=2)
+    for flag in "--check-codes", "--check-contains":
+        assert f"{flag} is empty" in w.kith("register", "bad", "--check-http", url, flag, "", code=2)
     assert "bad" not in w.kithd.json("/v1/agent/services")
 
 

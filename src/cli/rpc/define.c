@@ -139,6 +139,11 @@ static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a, en
 	const char *text;
 	int64_t number;
 
+	/* kithd takes an empty text for none, so an unset shell variable would weaken the check. */
+	if ((id == KITH_FIELD_CHECK_CODES || id == KITH_FIELD_CHECK_CONTAINS) &&
+	    (text = text_of(a, f, 0)) != NULL && text[0] == '\0')
+		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "give a value, or remove the flag",
+				     "--%s is empty", f->flag);
 	for (size_t i = 0; id != KITH_FIELD_PORT && (text = text_of(a, f, i)) != NULL; i++)
 		if (!parse(f, text, &number))
 			return refuse_value(c, f, text);
