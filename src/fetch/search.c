@@ -11,7 +11,7 @@ static size_t least(size_t a, size_t b)
 }
 
 /* The window keeps the end of the former piece, because the text may begin there. */
-void kith_search_feed(struct kith_search *s, const char *p, size_t len)
+void kith_search_feed(struct kith_body_search *s, const char *p, size_t len)
 {
 	while (len > 0 && !kith_search_is_over(s)) {
 		const size_t piece = least(least(len, PIECE_BYTES), SEARCHED_BYTES - s->fed_bytes);
@@ -27,12 +27,12 @@ void kith_search_feed(struct kith_search *s, const char *p, size_t len)
 	}
 }
 
-bool kith_search_is_found(const struct kith_search *s)
+bool kith_search_is_found(const struct kith_body_search *s)
 {
 	return s->is_found || *s->text == '\0';
 }
 
-bool kith_search_is_over(const struct kith_search *s)
+bool kith_search_is_over(const struct kith_body_search *s)
 {
 	return kith_search_is_found(s) || s->fed_bytes == SEARCHED_BYTES;
 }

@@ -334,7 +334,7 @@ static void forget_request(struct kith_transfer *t)
 	t->easy = NULL;
 	t->headers = t->connect_to = NULL;
 	t->len = t->body_bytes = 0;
-	t->search = (struct kith_search){.text = t->request.contains};
+	t->search = (struct kith_body_search){.text = t->request.contains};
 	t->head_ms = 0;
 	t->is_full = t->is_resolved = t->refused_machine = false;
 }

@@ -35,7 +35,7 @@ struct kith_transfer {
 	int64_t head_ms; /* when the headers of the HTTP response ended, or 0 */
 	int64_t lost_ms; /* the part of the timeout that kith-check's own delays took */
 	size_t body_bytes;
-	struct kith_search search; /* for request.contains */
+	struct kith_body_search search; /* for request.contains */
 	unsigned redirects;
 	struct sockaddr_storage first_peer;  /* the address of the first request */
 	bool has_left_host, has_left_origin; /* the current URL, compared with the first */

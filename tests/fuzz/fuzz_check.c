@@ -45,7 +45,7 @@ static void search(const char *input)
 {
 	const size_t len = strcspn(input, "\n");
 	char text[KITH_CHECK_CONTAINS_MAX + 1] = "";
-	struct kith_search s = {.text = text};
+	struct kith_body_search s = {.text = text};
 	const char *body = input + len;
 
 	memcpy(text, input, len < sizeof(text) ? len : sizeof(text) - 1);
