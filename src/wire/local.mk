@@ -10,6 +10,8 @@ noinst_LTLIBRARIES += libkith_wire.la
 libkith_wire_la_SOURCES = \
 	%D%/envelope.c \
 	%D%/envelope.h \
+	%D%/framing.c \
+	%D%/framing.h \
 	%D%/mp.c \
 	%D%/mp.h \
 	%D%/mp_template.h \

@@ -27,6 +27,10 @@ fuzz_programs += %D%/fuzz_datagram
 tests_fuzz_fuzz_datagram_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_datagram.in
 
+fuzz_programs += %D%/fuzz_framing
+tests_fuzz_fuzz_framing_LDADD = $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_framing.in
+
 fuzz_programs += %D%/fuzz_keyring
 tests_fuzz_fuzz_keyring_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_keyring.in
