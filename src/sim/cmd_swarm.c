@@ -21,6 +21,7 @@ const struct sim_flag sim_swarm_flags[] = {
 	{"trace", NULL, "also print every decision of every node"},
 	{"partial", NULL, "run a partial mesh, with stars and NAT"},
 	{"metered", NULL, "with --partial or --convert: some sites and hosts are metered"},
+	{"no-udp", NULL, "with --partial: most sites are behind a NAT that drops UDP"},
 	{"convert", NULL, "convert the full mesh during the faults; with --partial, before them"},
 	{"same-key", NULL, "leave out the rotations of the cluster key"},
 	{"one-link", NULL, "leave out the offices with links of their own, and the steady churn"},
@@ -45,7 +46,7 @@ struct order {
 	bool tells;
 	struct look look;
 	bool is_clear, keeps_key, has_one_link, is_only_life, lacks_readiness, is_partial, converts;
-	bool has_metered;
+	bool has_metered, blocks_udp;
 };
 
 static bool read_order(const struct sim_args *a, struct order *o)
@@ -53,6 +54,7 @@ static bool read_order(const struct sim_args *a, struct order *o)
 	o->is_clear = sim_args_has(a, "clear");
 	o->is_partial = sim_args_has(a, "partial");
 	o->has_metered = sim_args_has(a, "metered");
+	o->blocks_udp = sim_args_has(a, "no-udp");
 	o->converts = sim_args_has(a, "convert");
 	o->keeps_key = sim_args_has(a, "same-key");
 	o->has_one_link = sim_args_has(a, "one-link");
@@ -84,6 +86,8 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --partial");
 	if (o->has_metered)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --metered");
+	if (o->blocks_udp)
+		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --no-udp");
 	if (o->converts)
 		len += snprintf(replay + len, sizeof(replay) - (size_t)len, " --convert");
 	if (o->keeps_key)
@@ -103,6 +107,7 @@ static void run_seed(const struct order *o, uint64_t seed, struct marks *marks,
 	if (o->keeps_key)
 		plan.gaps[SWARM_ROTATE] = 0;
 	plan.has_metered = o->has_metered;
+	plan.blocks_udp = o->blocks_udp;
 	plan.has_readiness = !o->lacks_readiness;
 	if (o->tells && !o->is_only_life) {
 		swarm_plan_text(&plan, text);

@@ -264,6 +264,8 @@ void swarm_life_run(const struct swarm_plan *plan, bool tells, const struct look
 		swarm_mesh_build(&l->swarm, seed, l->seeds);
 	if (plan->has_metered)
 		swarm_mesh_meter(&l->swarm, seed);
+	if (plan->blocks_udp)
+		swarm_mesh_block_udp(&l->swarm, seed, 0);
 	for_each(l, (1u << c->count) - 1, swarm_chance(&l->rng, 50) ? 1 : 100, start);
 	pass(l, settle_us, false);
 	for (int i = 0; i < EPISODES; i++) {

@@ -53,6 +53,52 @@ void swarm_mesh_meter(struct swarm *s, uint64_t seed)
 	}
 }
 
+static void block_udp(struct swarm *s, uint32_t first, uint32_t is_blocked)
+{
+	struct net *net = &s->cluster->net;
+
+	swarm_say(s, "the site of n%02u %s UDP", first, is_blocked ? "loses" : "regains");
+	for (uint32_t i = first; i < net->count; i++)
+		if (net->hosts[i].site == first + 1)
+			topology_block_udp(net, i, is_blocked);
+}
+
+/* Only a NAT that changes the address gives its hosts the mark, without which they do not fall back. */
+static void translate_site(struct cluster *c, uint32_t first)
+{
+	for (uint32_t i = first; i < c->count && c->net.hosts[i].site == first + 1; i++) {
+		const struct kith_addr outer = {
+			.family = 4, .port = CLUSTER_PORT, .ip = {203, 0, 113, (uint8_t)(i + 1)}};
+
+		topology_place(&c->net, i, first, 30 * KITH_SECOND);
+		topology_translate(&c->net, i, outer, 0);
+	}
+}
+
+void swarm_mesh_block_udp(struct swarm *s, uint64_t seed, kith_us within_us)
+{
+	struct cluster *c = s->cluster;
+	struct kith_rng r;
+
+	swarm_knob(&r, seed, "no UDP");
+	for (uint32_t first = 0; first < c->count; first++) {
+		kith_us at = cluster_now(c);
+
+		if (c->net.hosts[first].site != first + 1 || swarm_chance(&r, 30))
+			continue;
+		translate_site(c, first);
+		if (within_us > 0 && swarm_chance(&r, 50)) {
+			at += swarm_between(&r, 0, within_us);
+			swarm_later(s, at, block_udp, first, true);
+		} else {
+			block_udp(s, first, true);
+		}
+		if (within_us > 0 && swarm_chance(&r, 25))
+			swarm_later(s, at + swarm_between(&r, 1, within_us), block_udp, first,
+				    false);
+	}
+}
+
 static uint64_t pick_public_host(const struct cluster *c, struct kith_rng *r)
 {
 	uint32_t i = kith_rng_below(r, c->count);

@@ -10,6 +10,8 @@
 void swarm_mesh_build(struct swarm *s, uint64_t seed, uint32_t hubs);
 /* Sets network.metered on the hosts of some sites, and on a few others. */
 void swarm_mesh_meter(struct swarm *s, uint64_t seed);
+/* Puts most sites behind a NAT that drops UDP, now or within that time. Some regain it then. */
+void swarm_mesh_block_udp(struct swarm *s, uint64_t seed, kith_us within_us);
 /* The fault SWARM_HUBS: signs one or two hosts outside the sites as the hubs. */
 void swarm_change_hubs(struct swarm *s, struct kith_rng *r);
 /* After the faults, the operator makes host 0 a hub again. */

@@ -67,6 +67,7 @@ struct swarm_plan {
 	uint8_t hubs;          /* of a partial mesh: the first hosts; 0: the mesh is full */
 	bool is_converted;     /* the partial mesh was a full one, and so keeps its groups */
 	bool has_metered;      /* some hosts set network.metered */
+	bool blocks_udp; /* see swarm_mesh_block_udp() */
 	bool has_readiness;    /* the nodes judge it */
 	bool check;            /* kith_node_check() and counted heaps: four times as slow */
 	kith_us tick_late_us, persist_us;

@@ -28,6 +28,19 @@ void topology_rebind(struct net *net, uint32_t host)
 	h->rebinds++;
 }
 
+void topology_block_udp(struct net *net, uint32_t host, bool is_blocked)
+{
+	net->changes++;
+	net->hosts[host].lacks_udp = is_blocked;
+}
+
+bool topology_blocks_udp(const struct net *net, uint32_t from, uint32_t to)
+{
+	const struct net_host *a = &net->hosts[from], *b = &net->hosts[to];
+
+	return (a->lacks_udp || b->lacks_udp) && a->site != b->site;
+}
+
 static bool enters_site(const struct net_host *from, const struct net_host *to)
 {
 	return to->site != 0 && to->site != from->site && (from->site != 0 || to->forget_us > 0);
@@ -55,6 +68,8 @@ bool topology_passes(struct net *net, uint32_t from, uint32_t to, struct kith_ad
 	const struct net_host *a = &net->hosts[from], *b = &net->hosts[to];
 	const uint16_t port = b->addrs[0].port;
 
+	if (topology_blocks_udp(net, from, to))
+		return false;
 	if (a->forget_us > 0 && enters_site(b, a)) {
 		a->flows_until[to] = net->world->now + a->forget_us;
 		source->port += port_shift(a);

@@ -16,6 +16,9 @@
 void topology_place(struct net *net, uint32_t host, uint32_t first, kith_us forget_us);
 /* The NAT of the host forgets its flows, and gives the next ones another port. */
 void topology_rebind(struct net *net, uint32_t host);
+/* Sets whether the line of the host's site drops its datagrams. */
+void topology_block_udp(struct net *net, uint32_t host, bool is_blocked);
+bool topology_blocks_udp(const struct net *net, uint32_t from, uint32_t to);
 /* Returns whether `from` cannot open a flow to `to`. */
 bool topology_hides(const struct net *net, uint32_t from, uint32_t to);
 /* Returns whether such a packet gets neither a reset nor an ICMP error. */
