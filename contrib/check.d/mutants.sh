@@ -127,5 +127,6 @@ plant "verdict digests are not compared" src/core/detector/verdicts.c \
 . "$top_srcdir/contrib/check.d/mutants.mesh"
 . "$top_srcdir/contrib/check.d/mutants.metered"
 . "$top_srcdir/contrib/check.d/mutants.nat"
+. "$top_srcdir/contrib/check.d/mutants.no-udp"
 . "$top_srcdir/contrib/check.d/mutants.services"
 done_testing

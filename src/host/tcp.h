@@ -6,7 +6,8 @@
  * waits in a queue until the socket takes it, and the node then gets WRITABLE.
  *
  * Closing a socket with unread input would destroy its unsent output. A closed stream therefore
- * sends the rest and its end of file, and waits a moment for the peer's.
+ * sends the rest and its end of file, and waits a moment for the peer's. A stream of datagrams may lose
+ * its output, and closes at once.
  */
 #ifndef KITH_HOST_TCP_H
 #define KITH_HOST_TCP_H

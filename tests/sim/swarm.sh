@@ -27,6 +27,10 @@ found_by() { "$sim" swarm --clear --same-key --one-link --no-readiness --seed "$
 check "thirty seeds hold" "$sim" swarm --clear --seed 1 --count 30
 check "thirty seeds hold in stars and behind NAT" "$sim" swarm --clear --partial --seed 1 --count 30
 check "thirty seeds hold with metered members" "$sim" swarm --clear --partial --metered --seed 1 --count 30
+check "twenty seeds hold with sites that lack UDP" "$sim" swarm --clear --partial --no-udp --seed 1 --count 20
+for seed in 22 37 51 55 97 109; do
+	check "seed $seed without UDP holds" "$sim" swarm --clear --partial --no-udp --seed $seed
+done
 check "ten seeds hold through a conversion" "$sim" swarm --clear --convert --seed 1 --count 10
 check "an office of a converted mesh brings its keys to a hub" "$sim" swarm --clear --partial --convert --seed 187
 for seed in 39 44 49 55 138 172 210 213 297 672 2044 2207 2568; do

@@ -18,7 +18,7 @@ bool kith_added_is_at(const struct kith_member_body *body, int index)
 
 /* --- instances --- */
 
-static bool is_public(const struct kith_addr *a)
+bool kith_added_is_public(const struct kith_addr *a)
 {
 	return a->family == 4 ? !kith_addr_is_private4(a)
 			      : (a->ip[0] & 0xfe) != 0xfc; /* RFC 4193 */
@@ -49,7 +49,7 @@ bool kith_added_confines(const struct kith_node *n, const struct kith_peer *p,
 	for (size_t at = 0; kith_texts_next(addrs, &at, &host); has_any = true) {
 		if (!kith_address_scan(host, &a))
 			continue;
-		if (is_public(&a))
+		if (kith_added_is_public(&a))
 			return false;
 		for (int i = 0; i < body->addr_count; i++)
 			if (kith_added_is_at(body, i) && kith_addr_same_host(&a, &body->addrs[i]))

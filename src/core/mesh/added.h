@@ -16,6 +16,8 @@
 
 /* Returns whether the address with this index is an added one; false for any index out of range. */
 bool kith_added_is_at(const struct kith_member_body *body, int index);
+/* Returns whether the address is outside the private ranges. */
+bool kith_added_is_public(const struct kith_addr *a);
 /* Returns whether an instance of p with these addresses is confined, and this node is outside. */
 bool kith_added_confines(const struct kith_node *n, const struct kith_peer *p,
 			 struct kith_bytes addrs);

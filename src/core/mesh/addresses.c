@@ -67,6 +67,10 @@ static void set_unanswered(struct kith_node *n, const struct kith_peer *p, uint8
 
 uint8_t kith_mesh_unanswered(const struct kith_node *n, const struct kith_peer *p)
 {
+	const int presumed = kith_mesh_presumed_address(n, p);
+
+	if (presumed >= 0)
+		return earlier_than(p, presumed);
 	return n->mesh->is_partial ? kith_mesh_link(n, p)->unanswered : 0;
 }
 

@@ -73,6 +73,7 @@ void kith_mesh_wake(struct kith_node *n, const char *reason)
 
 void kith_mesh_on_miss(struct kith_node *n, const struct kith_peer *p)
 {
+	kith_mesh_count_miss(n, p);
 	if (n->mesh->is_beating && kith_mesh_is_neighbour(n, p) && is_beyond_line(n, p))
 		kith_mesh_wake(n, "missed ping");
 }
@@ -106,6 +107,8 @@ bool kith_mesh_spares(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_mesh_state *m = n->mesh;
 
+	if (kith_mesh_is_costly(n, p))
+		return true;
 	if (m->is_resting)
 		return is_beyond_line(n, p);
 	return kith_mesh_is_metered(n, p) && !m->is_hub && m->proven_hubs > 0 &&

@@ -45,6 +45,7 @@
 #include "core/local/own.h"
 #include "core/local/partner.h"
 #include "core/local/rotate.h"
+#include "core/local/udp_test.h"
 #include "core/members/coord.h"
 #include "core/members/evidence.h"
 #include "core/members/ledger.h"
@@ -69,6 +70,7 @@
 #include "core/sync/handout.h"
 #include "core/sync/sync.h"
 #include "core/transport/crossing.h"
+#include "core/transport/fallback.h"
 #include "core/transport/gossip.h"
 #include "core/transport/packet.h"
 #include "core/transport/stream.h"
@@ -101,6 +103,7 @@ struct kith_node_block {
 	struct kith_suspects suspects;
 	struct kith_catalogue catalogue;
 	struct kith_stream_table streams;
+	struct kith_fallback_table fallback;
 	struct kith_clocks clocks;
 	struct kith_rotation rotation;
 	struct kith_local_health health;
@@ -108,6 +111,7 @@ struct kith_node_block {
 	struct kith_signed_hubs signed_hubs;
 	struct kith_join_state join;
 	struct kith_nat nat;
+	struct kith_udp_test udp_test;
 	struct kith_marked marked;
 	struct kith_partners partners;
 	struct kith_probes probes;
