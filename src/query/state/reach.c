@@ -20,6 +20,15 @@ const char *kith_reach_word(const struct kith_node *node, const struct kith_memb
 	}
 }
 
+const char *kith_reach_fallback_word(const struct kith_node *node, const struct kith_member *m)
+{
+	const enum kith_fallback fallback = kith_node_fallback(node, &m->mid);
+
+	if (fallback == KITH_FALLBACK_NONE || kith_reach_word(node, m) == NULL)
+		return NULL;
+	return fallback == KITH_FALLBACK_TCP ? "tcp" : "presumed";
+}
+
 const char *kith_reach_target_word(const struct kith_node *node, const struct kith_member *m)
 {
 	if (kith_node_mesh(node) == KITH_MESH_FULL || m->status != KITH_STATUS_FAILED)

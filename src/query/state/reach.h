@@ -10,7 +10,9 @@
 
 /* Returns the field "reach" of a member, or NULL in a full mesh and for an absent member. */
 const char *kith_reach_word(const struct kith_node *node, const struct kith_member *m);
-/* The same for a Prometheus target, which a failed member remains. NULL only in a full mesh. */
+/* Returns the field "fallback" of a member, or NULL if it has none. */
+const char *kith_reach_fallback_word(const struct kith_node *node, const struct kith_member *m);
+/* Returns "reach" for a Prometheus target, which a failed member remains. NULL only in a full mesh. */
 const char *kith_reach_target_word(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether this host is a branch, and m is a branch that it has never reached. */
 bool kith_reach_is_other_site(const struct kith_node *node, const struct kith_member *m);
