@@ -4,6 +4,7 @@
 # Runs LAPTOPS AND CLOUD HOSTS of kith-networks(7) as printed, with the packages under systemd and
 # ssh. The hubs are behind one-to-one NAT, and each laptop is behind a NAT of its own. The page then
 # replaces both hubs. After a laptop's start, the script only observes it, and cuts its power once.
+# Last, the recipe for port 443 lets a laptop work behind a router that passes nothing else.
 #
 # It takes the packages of deb-build.sh if that has run.
 
@@ -102,4 +103,10 @@ boot ann 99 /lib/systemd/systemd
 timed "also after a power cut" both_use 3 4
 timed "all members are healthy" on cloud-3 'kith status --all | grep "^healthy: 4 of 4"'
 check "no laptop has a setting" test -z "$(find "$work/ann/etc/kith/conf.d" "$work/bob/etc/kith/conf.d" -type f)"
+
+eval "$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-networks.7" 'NETWORKS WITHOUT UDP')"
+need "ann's router lets only TCP port 443 out" nsenter --net="$work/ann-router.net" nft 'table ip guests {
+	chain forward { type filter hook forward priority 0; policy drop; tcp dport 443 accept; tcp sport 443 accept; }; }'
+timed "ann reaches a hub at port 443" on ann 'kith -p members name=cloud-3 | grep direct,tcp'
+timed "and the other hub lists it as alive" on cloud-4 'kith -p members name=ann state=alive | grep relayed'
 done_testing
