@@ -119,6 +119,13 @@ class Site:
         with inside(self.namespace):
             nft("filter", "forward", *rules)
 
+    def drop(self, *matches):
+        """Drops these forwarded packets, even those of old flows. Each call replaces the previous one."""
+        with inside(self.namespace):
+            feed(["nft", "-f", "-"], ["table inet line", "flush table inet line",
+                                      "table inet line { chain c { type filter hook forward priority -10;",
+                                      *(f"{match} drop" for match in matches), "}; }"])
+
     def let_in(self, match):
         """Exempts these packets from the filter of a home."""
         self.run("nft", f"insert rule inet lab filter_forward {match} accept")

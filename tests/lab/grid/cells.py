@@ -44,11 +44,16 @@ PINNED = parse(
     "office-ipv6 ipv4 register none",
     "quiet-tunnel wildcard register tunnel-comes-late",
     "quiet-tunnel udp embedded tunnel-comes-late",
+    "no-udp wildcard register none",
+    "no-udp wildcard embedded none",
+    "no-udp wildcard register nat-is-one-to-one",
+    "no-udp wildcard register firewall-bars-laptop",
 )
 
 # These values occur only in PINNED, because a case for each of their pairs would cost more than it shows.
 UNPAIRED = {"ipv6-between", "office-ipv6", "quiet-tunnel", "shops", "udp-and-tcp", "kithd-is-denied",
-            "firewall-opens-only-udp", "nat-has-two-uplinks", "nat-has-a-pool", "nat-forwards-ports"}
+            "firewall-opens-only-udp", "nat-has-two-uplinks", "nat-has-a-pool", "nat-forwards-ports",
+            "no-udp", "nat-is-one-to-one", "firewall-bars-laptop"}
 
 # The quick tests run these, which settle within seconds.
 SLICE = parse(

@@ -75,6 +75,14 @@ def firewall_opens_only_udp(owner, instances):
 
 
 @event
+def firewall_bars_laptop(owner, _instances):
+    """The owner drops every packet from the laptop's site, and admits all other hosts."""
+    nft(owner.namespace, f"""table inet bar {{ chain c {{ type filter hook input priority 0
+        ip saddr {owner.world.remote["laptop"][0].outer(owner.address())} drop; }}; }}""")
+    yield
+
+
+@event
 def kithd_is_denied(owner, _instances):
     """The owner's programs may connect to any port, and its kithd only to the gossip port.
 
@@ -136,6 +144,13 @@ def nat_has_a_pool(owner, _instances):
     pool = [f"{owner.site.public}{owner.number + offset}" for offset in (0, 100, 200)]
     turns = ", ".join(f"{turn} : {address}" for turn, address in enumerate(pool))
     add_public_addresses(owner, pool, f"snat to numgen inc mod {len(pool)} map {{ {turns} }}")
+    yield
+
+
+@event
+def nat_is_one_to_one(owner, _instances):
+    """The owner starts in a cloud of its own, so a lab can have only one such owner."""
+    owner.join_site(owner.world.cloud("10.2.0.", "198.51.100."))
     yield
 
 

@@ -128,3 +128,15 @@ def shops(world):
     world.owners_site, other = (world.net.home("192.168.1.", has_random_ports=True) for _ in range(2))
     other.forward_ports("192.168.1.1")
     world.remote["site"] = [other]
+
+
+@network(remote=("laptop",))
+def no_udp(world):
+    """A partial mesh whose owners are public servers. The laptop is in a hotel that drops all UDP."""
+    centre, hotel = world.net.routed("192.0.2."), world.net.home("192.168.1.")
+    hotel.drop("meta l4proto udp")
+    world.init_options = ["--mesh", "partial"]
+    world.seeds = [world.add("hub", centre), world.add("hub-2", centre)]
+    world.owners_site = world.net.routed("203.0.113.")
+    world.remote["laptop"] = [hotel, "--absence", "sleep"]
+    world.optional_site = hotel

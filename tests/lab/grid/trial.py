@@ -33,6 +33,7 @@ class Trial(World):
         super().__init__(release)
         self.cases, self.cells = cases, cells_of(cases)
         self.instances, self.owners, self.askers, self.events = {}, {}, {}, []
+        self.unready = set()  # the hosts whose answers count as empty
         self.callers = concurrent.futures.ThreadPoolExecutor(CALLS_MAX)
         os.environ["LD_LIBRARY_PATH"] = str(release.libs)
 
@@ -99,8 +100,9 @@ class Trial(World):
             for host in hosts:
                 host.start()
             for host in hosts:
-                assert host.is_embedded or host.succeeds("wait", "ready", "--for", f"{BOUND_S - 1}s"), \
-                    f"{host.name} is not ready"
+                if not (host.is_embedded or host.succeeds("wait", "ready", "--for", f"{BOUND_S - 1}s")):
+                    assert host.site is self.optional_site, f"{host.name} is not ready"
+                    self.unready.add(host)
         for instance in self.instances.values():
             instance.start()
             instance.register()
@@ -114,6 +116,8 @@ class Trial(World):
     # ---- lookups and calls
 
     def look_up(self, cell):
+        if self.asker_of(cell).daemon in self.unready:
+            return set()
         try:
             return set(INTERFACES[cell.interface](self.asker_of(cell), self.instances[cell.case]))
         except NotReady:
