@@ -40,7 +40,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             name: self.headers.get(name, "")[-40:] for name in SEEN_HEADERS}})
         if path.startswith("/pad/"):
             seen = "-" * int(path[5:]) + "é-marks-the-end"
-        self.send_header("Content-Length", str(len(seen.encode()) + ("Cut" in self.headers and bool(query))))
+        is_cut = "Cut" in self.headers and bool(query)
+        self.send_header("Content-Length", str(len(seen.encode()) + is_cut))
         self.end_headers()
         self.wfile.write(seen.encode())
 
@@ -192,7 +193,8 @@ def http_checks_name_their_codes_and_a_text(w):
              ({"HTTP": f"{url}/pad/16380", "Contains": "-é-marks-the-end"}, "passing", "200"),
              ({"HTTP": f"{url}/pad/1000000", "Contains": "the-end"}, "passing", "200"),
              ({"HTTP": f"{url}/pad/1048576", "Contains": "the-end"}, "critical", lack))
-    for bad in {"Codes": "2xx"}, {"Codes": "200,"}, {"Codes": "300-200"}, {"Contains": "x", "Method": "HEAD"}:
+    for bad in ({"Codes": "2xx"}, {"Codes": "200,"}, {"Codes": "300-200"},
+                {"Contains": "x", "Method": "HEAD"}):
         refusal = w.put(REGISTER, {"Name": "bad", "Check": {"HTTP": url, "Interval": "1h", **bad}}, 400)
         assert f"'{next(iter(bad)).lower()}' of a check" in refusal, refusal
     assert "--check-codes" in w.kith("register", "bad", "--check-http", url, "--check-codes", "99", code=2)

@@ -32,7 +32,8 @@ void kith_udp_test_fini(struct kith_node *n);
 void kith_udp_test_review(struct kith_node *n);
 /* Returns whether the first test may still lead to a hub within a few seconds. */
 bool kith_udp_test_is_pending(const struct kith_node *n);
-/* Returns whether a hub has just completed a sync and a seed rejects frames, so that another sync is useless. */
+/* Returns whether a hub has just completed a sync and a seed rejects frames, so that another sync is
+ * useless. */
 bool kith_udp_test_is_futile(const struct kith_node *n);
 /* A series of greetings of p begins, as after its restart. */
 void kith_udp_test_on_greeting(struct kith_node *n, const struct kith_peer *p);

@@ -4,8 +4,9 @@
  * without UDP. core/local/udp_test.h decides when a member dials them.
  *
  * A connection is proven once it has brought the newest authentic datagram of a member, and from
- * then on it belongs to that member. Until then a hub writes nothing, and core/transport/stream.h holds the connection to the
- * limits of a stranger's stream. What finds no room is dropped, as it would be on UDP.
+ * then on it belongs to that member. Until then a hub writes nothing, and core/transport/stream.h
+ * holds the connection to the limits of a stranger's stream. What finds no room is dropped, as it would
+ * be on UDP.
  */
 #ifndef KITH_CORE_FALLBACK_H
 #define KITH_CORE_FALLBACK_H
