@@ -31,6 +31,8 @@ check "twenty seeds hold with sites that lack UDP" "$sim" swarm --clear --partia
 for seed in 22 37 51 55 97 109; do
 	check "seed $seed without UDP holds" "$sim" swarm --clear --partial --no-udp --seed $seed
 done
+check "a far member of a converted mesh regains its NAT mark after a move" \
+	"$sim" swarm --clear --partial --no-udp --convert --seed 2030
 check "ten seeds hold through a conversion" "$sim" swarm --clear --convert --seed 1 --count 10
 check "an office of a converted mesh brings its keys to a hub" "$sim" swarm --clear --partial --convert --seed 187
 for seed in 39 44 49 55 138 172 210 213 297 672 2044 2207 2568; do

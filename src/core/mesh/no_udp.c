@@ -42,11 +42,15 @@ static bool is_outer_hub(const struct kith_node *n, const struct kith_peer *p)
 	return kith_mesh_is_hub(n, p) && !kith_mesh_is_marked(p);
 }
 
+bool kith_mesh_misses_hubs(const struct kith_node *n)
+{
+	return n->mesh->hub_misses == DOUBT_MISSES && !n->mesh->is_hub;
+}
+
 /* Probes over TCP keep a server without UDP in the answers, and a fallback would end those probes. */
 bool kith_mesh_doubts_udp(const struct kith_node *n)
 {
-	return n->mesh->hub_misses == DOUBT_MISSES && !n->mesh->is_hub &&
-	       (n->own->body.profile & KITH_MEMBER_BEHIND_NAT) != 0;
+	return kith_mesh_misses_hubs(n) && (n->own->body.profile & KITH_MEMBER_BEHIND_NAT) != 0;
 }
 
 bool kith_mesh_lacks_udp(const struct kith_node *n)

@@ -4,6 +4,7 @@
 #include "base/cur.h"
 #include "core/detector/queue.h"
 #include "core/local/join.h"
+#include "core/local/nat.h"
 #include "core/local/partner.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
@@ -112,6 +113,8 @@ bool kith_border_needs_no_sync(const struct kith_node *n, const struct kith_stre
 			: s->purpose == KITH_STREAM_FOR_SYNC && s->id != n->partners->stream;
 
 	if (s->sync->is_handout) /* it brings keys to a hub of a converted mesh */
+		return false;
+	if (kith_nat_needs_seed(n))
 		return false;
 	/* The stored record must be good enough for a probe, which then revives the member. */
 	return is_search && n->partners->is_joined && !kith_partner_is_waiting(n) && p != NULL &&
