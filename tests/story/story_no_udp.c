@@ -237,13 +237,28 @@ static void a_seed_in_its_own_site_is_not_enough(void)
 
 static void a_server_that_ignored_its_udp_is_not_presumed(void)
 {
+	for (int was_reached = 0; was_reached < 2; was_reached++) {
+		struct cluster *c = was_reached ? on_udp() : hotel_new(2, 1, 1);
+
+		cluster_cut(c, LAPTOP, SERVER);
+		block_udp(hotel_settle(c), LAPTOP);
+		wait_fallback(c, LAPTOP, HUB, KITH_FALLBACK_TCP, 5 * S);
+		cluster_run(c, 10 * S);
+		assert_int_equal(cluster_offered(c, LAPTOP, SERVER, "web"), 0);
+		cluster_free(&c);
+	}
+}
+
+static void a_server_that_has_answered_since_is_presumed(void)
+{
 	struct cluster *c = hotel_new(2, 1, 1);
 
 	cluster_cut(c, LAPTOP, SERVER);
-	block_udp(hotel_settle(c), LAPTOP);
-	wait_fallback(c, LAPTOP, HUB, KITH_FALLBACK_TCP, 5 * S);
-	cluster_run(c, 10 * S);
-	assert_int_equal(cluster_offered(c, LAPTOP, SERVER, "web"), 0);
+	cluster_mend(hotel_settle(c), LAPTOP, SERVER);
+	cluster_run(c, 60 * S);
+	keep_all_answers(c);
+	block_udp(c, LAPTOP);
+	wait_fallback(c, LAPTOP, SERVER, KITH_FALLBACK_PRESUMED, 10 * S);
 	cluster_free(&c);
 }
 
@@ -363,6 +378,7 @@ int main(void)
 		CALM_SCENE(one_hub_that_answers_by_udp_is_enough),
 		CALM_SCENE(a_seed_in_its_own_site_is_not_enough),
 		CALM_SCENE(a_server_that_ignored_its_udp_is_not_presumed),
+		CALM_SCENE(a_server_that_has_answered_since_is_presumed),
 		CALM_SCENE(the_presumption_ends_when_udp_returns),
 		CALM_SCENE(the_presumption_ends_on_a_network_without_nat),
 		CALM_SCENE(a_private_server_stays_by_rare_probes),

@@ -124,6 +124,7 @@ void kith_mesh_part(struct kith_node *n, struct kith_peer *p)
 	if (!n->mesh->is_partial)
 		return;
 	kith_mesh_apply(n, p, KITH_ON_PATH_LOST);
+	kith_mesh_note_silence(n, p);
 	kith_silence_direct(p);
 	kith_silence_end(n, p);
 }

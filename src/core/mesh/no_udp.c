@@ -91,14 +91,18 @@ void kith_mesh_count_miss(struct kith_node *n, const struct kith_peer *p)
 
 /* --- presumed addresses ---------------------------------------------------------------------- */
 
+void kith_mesh_note_silence(struct kith_node *n, const struct kith_peer *p)
+{
+	kith_mesh_link(n, p)->has_ignored_udp |= n->mesh->hub_misses == 0 && n->mesh->hubs > 0;
+}
+
 /* Returns the index of an address of p that may work without a proof, or -1. */
 static int likely_address(const struct kith_node *n, const struct kith_peer *p)
 {
 	const struct kith_member_body *body = &p->record->body, *own = &n->own->body;
 	const struct kith_mesh_link *l = kith_mesh_link(n, p);
 
-	if (p->is_self || l->is_hub || (l->has_ignored_udp && !l->was_direct) ||
-	    kith_mesh_is_marked(p))
+	if (p->is_self || l->is_hub || l->has_ignored_udp || kith_mesh_is_marked(p))
 		return -1;
 	for (int i = 0; i < body->addr_count; i++)
 		for (int k = 0; k < own->addr_count; k++)
