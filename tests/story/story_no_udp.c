@@ -84,6 +84,20 @@ static void a_neighbour_does_not_make_it_ready_before_its_hubs_answer(void)
 	cluster_free(&c);
 }
 
+static void a_site_without_its_line_waits_for_no_test(void)
+{
+	struct cluster *c = before_a_start();
+
+	start_and_wait_ready(c, ROOMMATE, 5 * S);
+	start_and_wait_ready(c, LAPTOP, 5 * S);
+	cluster_run(c, 10 * S);
+	cluster_partition(c, LAPTOP);
+	cluster_keep(c, LAPTOP);
+	cluster_crash(c, LAPTOP);
+	start_and_wait_ready(c, LAPTOP, 1500 * MS); /* one series of greetings */
+	cluster_free(&c);
+}
+
 static void udp_goes_and_returns_without_a_failure(void)
 {
 	struct cluster *c = on_udp();
@@ -368,6 +382,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CALM_SCENE(a_laptop_without_udp_is_ready_within_five_seconds),
 		CALM_SCENE(a_neighbour_does_not_make_it_ready_before_its_hubs_answer),
+		CALM_SCENE(a_site_without_its_line_waits_for_no_test),
 		SCENE(udp_goes_and_returns_without_a_failure),
 		CALM_SCENE(a_move_changes_the_transport_at_once),
 		SCENE(it_takes_part_in_events),

@@ -3,6 +3,7 @@
 
 #include "base/addr.h"
 #include "core/local/join.h"
+#include "core/local/nat.h"
 #include "core/members/ring.h"
 #include "core/members/trace.h"
 #include "core/mesh/mesh.h"
@@ -13,7 +14,6 @@ enum { TEST_PINGS = 5 };
 
 static const kith_us ping_gap_us = 150 * KITH_MS, least_gap_us = KITH_SECOND;
 static const kith_us first_gap_us = 5 * KITH_SECOND, rejected_gap_us = 30 * KITH_SECOND;
-static const kith_us unsynced_wait_us = 3 * KITH_SECOND / 2; /* the whole line may be down */
 static const kith_us longest_gap_us = 160 * KITH_SECOND; /* Linux forgets a dead flow after 120 s */
 
 bool kith_udp_test_init(struct kith_node *n)
@@ -171,10 +171,10 @@ void kith_udp_test_review(struct kith_node *n)
 bool kith_udp_test_is_pending(const struct kith_node *n)
 {
 	const struct kith_udp_test *t = n->udp_test;
-	const kith_us wait_us = t->synced_at != KITH_NEVER ? KITH_HANDSHAKE_TIME : unsynced_wait_us;
 
-	return kith_mesh_doubts_udp(n) && !kith_mesh_lacks_udp(n) &&
-	       (!t->is_on || n->now < kith_us_max(t->on_at, n->own->signed_at) + wait_us);
+	return n->nat->was_seen && kith_mesh_doubts_udp(n) && !kith_mesh_lacks_udp(n) &&
+	       (!t->is_on ||
+		n->now < kith_us_max(t->on_at, n->own->signed_at) + KITH_HANDSHAKE_TIME);
 }
 
 bool kith_udp_test_is_futile(const struct kith_node *n)

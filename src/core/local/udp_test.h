@@ -30,7 +30,7 @@ struct kith_udp_test {
 void kith_udp_test_fini(struct kith_node *n);
 /* Starts or ends the tests. Call it after anything that can change kith_mesh_doubts_udp(). */
 void kith_udp_test_review(struct kith_node *n);
-/* Returns whether the first test may still lead to a hub within a few seconds. */
+/* Returns whether a seed has answered over TCP, and the first test needs a few more seconds. */
 bool kith_udp_test_is_pending(const struct kith_node *n);
 /* Returns whether a hub has just completed a sync and a seed rejects frames, so that another sync is
  * useless. */
