@@ -107,6 +107,6 @@ check "no laptop has a setting" test -z "$(find "$work/ann/etc/kith/conf.d" "$wo
 eval "$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-networks.7" 'NETWORKS WITHOUT UDP')"
 need "ann's router lets only TCP port 443 out" nsenter --net="$work/ann-router.net" nft 'table ip guests {
 	chain forward { type filter hook forward priority 0; policy drop; tcp dport 443 accept; tcp sport 443 accept; }; }'
-timed "ann reaches a hub at port 443" on ann 'kith -p members name=cloud-3 | grep direct,tcp'
+timed "ann reaches a hub at port 443" on ann 'kith members name=cloud-3 | grep direct,tcp'
 timed "and the other hub lists it as alive" on cloud-4 'kith -p members name=ann state=alive | grep relayed'
 done_testing

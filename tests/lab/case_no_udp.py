@@ -175,6 +175,8 @@ def status_members_and_ping_report_tcp(lab):
     expect("the laptop's fallbacks", lambda: members(laptop, "fallback"),
            {"hub": "tcp", "hub-2": "tcp", "server": "presumed"})
     expect("the laptop's table", lambda: reach_column(laptop), {"direct,tcp", "presumed"})
+    rows = output(laptop, "-p", "members", "name!=laptop").splitlines()
+    assert {row.split("\t")[8] for row in rows} == {"direct"}, rows
     expect("the hub's table", lambda: reach_column(hub), {"direct", "nat,tcp"})
     expect("the laptop's status", lambda: status(laptop), ("healthy", [(True, NOTE)]))
     expect("the note on the screen", lambda: NOTE in " ".join(output(laptop, "status").split()), True)

@@ -241,6 +241,7 @@ static void it_finds_a_second_hub_after_a_crash(void)
 
 	block_udp(c, 2);
 	cluster_crash(hotel_settle(c), HUB);
+	wait_fallback(c, 2, HUB, KITH_FALLBACK_NONE, AT_ONCE);
 	cluster_run(c, 400 * S);
 	start(c, HUB);
 	wait_fallback(c, HUB, 2, KITH_FALLBACK_TCP, 2 * S);

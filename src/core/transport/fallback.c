@@ -326,6 +326,12 @@ bool kith_fallback_admit(struct kith_node *n, const struct kith_peer *p, bool is
 	return true;
 }
 
+bool kith_fallback_is_connected(const struct kith_node *n, const struct kith_peer *p)
+{
+	return kith_fallback_address_of(n, p) != NULL ||
+	       (n->fallback->accepted_count > 0 && share_of(n, p).count > 0);
+}
+
 bool kith_fallback_is_reading(const struct kith_node *n)
 {
 	return n->fallback->reading != NULL;

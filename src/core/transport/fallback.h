@@ -53,6 +53,8 @@ void kith_fallback_fini(struct kith_node *n);
  * A dialled connection that brings nothing after a ping is given up. */
 bool kith_fallback_send(struct kith_node *n, const struct kith_peer *p, const struct kith_addr *to,
 			struct kith_bytes datagram, bool is_ping);
+/* Returns whether p has a proven connection, at either end. */
+bool kith_fallback_is_connected(const struct kith_node *n, const struct kith_peer *p);
 /* Returns whether the present datagram has come over TCP. */
 bool kith_fallback_is_reading(const struct kith_node *n);
 /* p has sealed the present datagram, and it is no replay. Returns false if it must be dropped. */
