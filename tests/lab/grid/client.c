@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { KEYS = 32, PATIENCE_MS = 20000 };
+enum { KEYS = 32, DRAWS = 8, PATIENCE_MS = 20000 };
 
 static void resolve(const char *service)
 {
@@ -22,6 +22,13 @@ static void resolve(const char *service)
 				NI_NUMERICHOST) == 0)
 			printf("%s ", text);
 	freeaddrinfo(all);
+}
+
+/* The draw of the first address decides which IPv6 addresses a list omits. */
+static void resolve_all(const char *service)
+{
+	for (int i = 0; i < DRAWS; i++)
+		resolve(service);
 }
 
 static void print(const struct kith_client_answer *answer)
@@ -51,7 +58,7 @@ int main(void)
 		return 1;
 	while (scanf("%15s %63s", call, service) == 2) {
 		if (strcmp(call, "resolve") == 0)
-			resolve(service);
+			resolve_all(service);
 		else if (strcmp(call, "pick") == 0)
 			pick(client, service);
 		else if (kith_client_services(client, service, PATIENCE_MS, &answer) >= 0)
