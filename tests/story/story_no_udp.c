@@ -192,6 +192,21 @@ static void a_server_without_udp_keeps_its_probes(void)
 	cluster_free(&c);
 }
 
+/* Or the servers of a converted mesh would all sync across the thin link after an outage. */
+static void a_server_without_nat_needs_no_further_look_of_a_seed(void)
+{
+	struct cluster *c = hotel_new(2, 1, 0);
+
+	topology_translate(&c->net, SERVER, (struct kith_addr){}, 0);
+	cluster_cut_off(hotel_settle(c), SERVER);
+	cluster_run(c, 10 * S);
+	assert_true(kith_mesh_misses_hubs(cluster_node(c, SERVER)));
+	assert_false(kith_nat_needs_seed(cluster_node(c, SERVER)));
+	cluster_move(c, SERVER);
+	assert_true(kith_nat_needs_seed(cluster_node(c, SERVER)));
+	cluster_free(&c);
+}
+
 static void a_laptop_hides_no_closed_udp_of_the_hubs(void)
 {
 	struct cluster *c = on_udp();
@@ -389,6 +404,7 @@ int main(void)
 		CALM_SCENE(the_hubs_know_of_its_death_within_ten_seconds),
 		CALM_SCENE(a_metered_laptop_rests_on_its_connections),
 		CALM_SCENE(a_server_without_udp_keeps_its_probes),
+		CALM_SCENE(a_server_without_nat_needs_no_further_look_of_a_seed),
 		CALM_SCENE(a_laptop_hides_no_closed_udp_of_the_hubs),
 		CALM_SCENE(one_hub_that_answers_by_udp_is_enough),
 		CALM_SCENE(a_seed_in_its_own_site_is_not_enough),

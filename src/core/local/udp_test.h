@@ -5,7 +5,7 @@
  * - Nothing happens until the node doubts UDP; see core/mesh/no_udp.c. A test then pings each hub five
  *   times by UDP, and at its end dials the hubs that have no connection.
  * - Tests repeat at doubling intervals, which begin anew after the first connection or a lost one.
- *   A move does the same, because it ends the doubt until the node has the NAT mark again.
+ *   So does a move that removes the NAT mark, because the doubt ends until the mark is back.
  * - A sign that an unconnected hub can be reached starts one more test.
  * - One ack of any hub by UDP ends the doubt, and closes all connections.
  */

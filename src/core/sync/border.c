@@ -114,7 +114,7 @@ bool kith_border_needs_no_sync(const struct kith_node *n, const struct kith_stre
 
 	if (s->sync->is_handout) /* it brings keys to a hub of a converted mesh */
 		return false;
-	if (kith_nat_needs_seed(n))
+	if (s->purpose == KITH_STREAM_FOR_SEED && kith_nat_needs_seed(n))
 		return false;
 	/* The stored record must be good enough for a probe, which then revives the member. */
 	return is_search && n->partners->is_joined && !kith_partner_is_waiting(n) && p != NULL &&
