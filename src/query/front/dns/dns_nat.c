@@ -57,6 +57,8 @@ bool kith_dns_has_only_foreign_ipv4(const struct kith_directory *d, const struct
 {
 	const struct kith_addr *first = NULL;
 
+	if (kith_directory_is_direct(m)) /* this spares each target of an SRV answer a search */
+		return false;
 	for (const struct kith_addr *a = m->addrs; a < m->addrs + m->addr_count; a++) {
 		if (a->family != 4)
 			continue;
