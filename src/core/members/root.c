@@ -95,7 +95,7 @@ void kith_peers_bare_root(const struct kith_node *n, uint8_t root[8])
 
 enum { GENERATIONS_MAX = 64 }; /* bounds the work for each root that differs */
 
-/* Returns how many tombs that count it has put into `newest`, the latest failure first. */
+/* Writes the tombstones that count into `newest`, the latest failure first, and returns their number. */
 static uint32_t newest_tombs(const struct kith_tombs *ts,
 			     const struct kith_tomb *newest[GENERATIONS_MAX + 1])
 {

@@ -45,7 +45,7 @@ void kith_peers_digest(uint64_t leaf_sum, uint32_t count, uint8_t digest[8]);
 void kith_peers_root(const struct kith_node *n, uint8_t root[8]);
 /* The same without the forgotten. */
 void kith_peers_bare_root(const struct kith_node *n, uint8_t root[8]);
-/* Returns whether `root` is this node's without its older tombs, as a later member has it. */
+/* Returns whether `root` is this node's without its older tombstones, as at a later member. */
 bool kith_peers_is_later_root(const struct kith_node *n, const uint8_t root[8]);
 /* The first, remembered: each ping and each ack needs it, and it rarely changes. */
 void kith_peers_make_root(struct kith_node *n, uint8_t root[8]);
