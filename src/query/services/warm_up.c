@@ -46,17 +46,6 @@ bool kith_warm_up_follow(struct kith_offers *o, kith_us now, struct kith_definit
 	return warmth->percent != before;
 }
 
-void kith_warm_up_tick(struct kith_offers *o, kith_us now)
-{
-	if (now < o->warm_up_at)
-		return;
-	o->warm_up_at = KITH_NEVER;
-	for (uint32_t i = 0; i < o->count; i++)
-		if (o->all[i]->warmth.percent != 0 &&
-		    kith_offers_tell(o, now, o->all[i]) == KITH_ENOMEM)
-			kith_offers_review_by(o, now + KITH_SECOND);
-}
-
 void kith_warm_up_write(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w)
 {
@@ -68,7 +57,7 @@ void kith_warm_up_write(const struct kith_offers *o, const struct kith_definitio
 	kith_write_end(w);
 }
 
-void kith_warm_up_restore(struct kith_offers *o, kith_us now, struct kith_definition *offer,
+bool kith_warm_up_restore(const struct kith_offers *o, kith_us now, struct kith_definition *offer,
 			  struct kith_value entry)
 {
 	const struct kith_value stored = kith_value_get(entry, "warm_up");
@@ -76,7 +65,7 @@ void kith_warm_up_restore(struct kith_offers *o, kith_us now, struct kith_defini
 
 	if (offer == NULL || !kith_value_u64(kith_value_get(stored, "since_us"), &since_us) ||
 	    since_us > (uint64_t)now || !kith_boot_is_current(&o->machine, stored))
-		return;
+		return false;
 	offer->warmth = (struct kith_warmth){.since = (kith_us)since_us, .is_serving = true};
-	(void)kith_offers_tell(o, now, offer);
+	return true;
 }

@@ -15,13 +15,12 @@
  * must be composed again. */
 bool kith_warm_up_follow(struct kith_offers *o, kith_us now, struct kith_definition *offer,
 			 const struct kith_published *p);
-/* Publishes the steps that are due. */
-void kith_warm_up_tick(struct kith_offers *o, kith_us now);
 /* Adds the start of the warm-up to the open entry of a service, for a restart within this boot. */
 void kith_warm_up_write(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w);
-/* Continues the warm-up of that entry, and publishes the service, which may be NULL. */
-void kith_warm_up_restore(struct kith_offers *o, kith_us now, struct kith_definition *offer,
+/* Continues the warm-up of that entry. Returns true if the service, which may be NULL, must be published
+ * again. */
+bool kith_warm_up_restore(const struct kith_offers *o, kith_us now, struct kith_definition *offer,
 			  struct kith_value entry);
 
 #endif
