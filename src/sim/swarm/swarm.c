@@ -2,7 +2,6 @@
 #include "sim/swarm/swarm.h"
 
 #include "base/time.h"
-#include "core/node/node.h"
 #include "sim/swarm/swarm_mesh.h"
 #include "sim/world/checker.h"
 #include "sim/world/claims.h"
@@ -355,15 +354,16 @@ static void outlast_learning(struct run *run)
 	cluster_run(c, SWARM_STEADY);
 }
 
-/* A host behind NAT asks for a call-back now and then, in a sync. The sum changes with each such test. */
-static uint64_t sum_nat_tests(const struct run *run)
+/* A host with the NAT mark asks for a call-back now and then, in a sync. */
+static uint64_t nat_syncs_allowed(const struct run *run)
 {
-	uint64_t sum = 0;
+	enum { TESTS_MAX = 4 }; /* of a young process within SWARM_QUIET */
+	uint64_t marked = 0;
 
 	for (uint32_t i = 0; i < run->swarm.plan->hosts; i++)
-		if (is_live(run, i))
-			sum += (uint64_t)run->swarm.cluster->nodes[i].node->nat->timer.heap.at;
-	return sum;
+		marked += is_live(run, i) &&
+			  kith_node_is_behind_nat(run->swarm.cluster->nodes[i].node, NULL);
+	return TESTS_MAX * marked;
 }
 
 /* A host that started when the faults stopped signs its inventory 30 s later, which may cost a sync. */
@@ -373,13 +373,11 @@ static void stay_quiet(struct run *run, kith_us faults_end)
 	struct kith_stats before[SWARM_HOSTS_MAX], after[SWARM_HOSTS_MAX];
 	const kith_us start = c->world.now;
 	bool is_signed = false; /* an answer that had been put off: its record may cost a sync */
-	uint64_t nat_tests;
 	uint32_t i;
 
 	cluster_run(c, kith_us_elapsed(start, faults_end + 30 * KITH_SECOND + SWARM_STEADY));
 	outlast_learning(run);
 	read_calm(run, before);
-	nat_tests = sum_nat_tests(run);
 	cluster_run(c, SWARM_QUIET);
 	read_calm(run, after);
 	CLUSTER_CHECK(c, run->last_event <= start, "not quiet: a member's status changed");
@@ -392,8 +390,8 @@ static void stay_quiet(struct run *run, kith_us faults_end)
 		CLUSTER_CHECK(c, after[i].suspicions_sent == before[i].suspicions_sent,
 			      "not quiet: %s signed a suspicion", c->nodes[i].name);
 		CLUSTER_CHECK(c,
-			      after[i].syncs == before[i].syncs || is_signed || may_differ(run) ||
-				      sum_nat_tests(run) != nat_tests,
+			      after[i].syncs <= before[i].syncs + nat_syncs_allowed(run) || is_signed ||
+				      may_differ(run),
 			      "not quiet: %s synchronised", c->nodes[i].name);
 	}
 	CLUSTER_CHECK(c, agrees(c, run), "not quiet: they no longer agree");

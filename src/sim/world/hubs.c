@@ -3,7 +3,6 @@
 
 #include "seal/hubs.h"
 #include "sim/world/process.h"
-#include "sim/world/topology.h"
 #include "sim/world/report.h"
 
 #include <assert.h>
@@ -203,11 +202,4 @@ bool cluster_are_hubs_followed(const struct cluster *c, uint32_t i)
 		    kith_node_hubs_of(n->node, &m.mid) != KITH_HUBS_FOLLOWED)
 			return false;
 	return true;
-}
-
-bool cluster_cannot_reach(const struct cluster *c, uint32_t from, uint32_t to)
-{
-	return topology_hides(&c->net, from, to) ||
-	       (topology_blocks_udp(&c->net, from, to) &&
-		!kith_node_is_hub(c->nodes[from].node, &c->nodes[to].mid));
 }

@@ -17,9 +17,6 @@ void cluster_sign_hubs(struct cluster *c, uint64_t hubs);
 void cluster_sign_conversion(struct cluster *c, uint64_t hubs);
 /* Sets network.metered of a host, which a running process applies at once. */
 void cluster_meter(struct cluster *c, uint32_t i, bool is_metered);
-/* Returns whether the topology keeps a running host from proving a path to another. Without UDP it
- * proves only those to its hubs, and it presumes none, because the hosts' addresses are private. */
-bool cluster_cannot_reach(const struct cluster *c, uint32_t from, uint32_t to);
 /* Returns the mesh with which the host's next process starts. */
 enum kith_mesh cluster_mesh_at_start(const struct cluster_node *n);
 /* Gives the last list to host i. Returns the node's error. */

@@ -7,7 +7,6 @@
 #include "directory/early.h"
 #include "sim/world/answers.h"
 #include "sim/world/reach.h"
-#include "sim/world/hubs.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -217,7 +216,7 @@ static void check_answers(const struct truth *t, uint32_t host, const char *only
 		const struct cluster_node *o = &t->c->nodes[owner];
 
 		if (o->node == NULL || !must_know(t, host, owner) ||
-		    cluster_cannot_reach(t->c, host, owner) ||
+		    reach_is_barred(t->c, host, owner) ||
 		    (kith_node_member(n->node, &o->mid, &m) == 0 && m.quarantined))
 			continue;
 		for (uint32_t k = 0; k < o->offer_count; k++)
