@@ -126,9 +126,11 @@ def router_changes_its_uplink(lab):
 def only_hub_is_out_of_reach(lab):
     hub, _, laptop = lab.hosts
     laptop.site.run("nft", "insert rule inet lab filter_forward meta l4proto udp drop")
-    lab.wait_seen(laptop, "failed", BOUND_S, "the hub loses a laptop without UDP", by=[hub])
-    wait_for(lambda: (found := problem(laptop, "udp_blocked")) and not found["note"], BOUND_S,
-             "which reports that as a problem")
+    wait_for(lambda: (found := problem(laptop, "udp_blocked")) and found["note"], BOUND_S,
+             "a laptop without UDP reports its fallback as a note")
+    laptop.site.run("nft", "insert rule inet lab filter_forward meta l4proto tcp drop")
+    lab.wait_seen(laptop, "failed", BOUND_S, "the hub loses it without TCP", by=[hub])
+    lab.wait_seen(hub, "failed", BOUND_S, "it loses the hub", by=[laptop])
     check("and is not healthy", laptop.command("status").returncode != 0)
 
 

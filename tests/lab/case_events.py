@@ -195,7 +195,9 @@ def revoked_sender(a, rogue):
          {"running", "queued", "asked"})
     until(lambda: a.read("gated"))
     before = a.read("gated").split()
-    a.kith("revoke", rogue.name, "--authority", a.directory / "t.authority", check=True)
+    # Its forgotten namesake has a valid certificate, so the name is not enough.
+    members = json.loads(a.kith("members", "--json", f"name={rogue.name}").stdout)["members"]
+    a.kith("revoke", members[0]["id"], "--authority", a.directory / "t.authority", check=True)
     (a.directory / "open").touch()
     a.kith("event", "-fa", "gate", "end")
     until(lambda: "end" in a.read("gated"))

@@ -10,8 +10,8 @@ from internet import Computer, Internet
 from lab import check, run, scene
 from networks_page import LAPTOPS, PAGE, display, reading
 
-# contrib/check.d/seeds.sh runs the first two sections, and long_tunnels.py the third.
-ELSEWHERE = "A LAN WITH DHCP", "SEEDS FROM AN INVENTORY", "APPLICATIONS ACROSS NAT"
+# contrib/check.d/seeds.sh runs the first two sections, long_tunnels.py the third, and hubs.sh the last.
+ELSEWHERE = "A LAN WITH DHCP", "SEEDS FROM AN INVENTORY", "APPLICATIONS ACROSS NAT", "NETWORKS WITHOUT UDP"
 CONTINUED = "OPERATING A PARTIAL MESH"  # the first story runs it too
 
 
