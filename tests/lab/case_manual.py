@@ -98,7 +98,7 @@ QUOTED_SETUP = {
 # Events in the middle of a page.
 BEFORE = {
     "kith check$": [("web-1", "kith register backup --check-ttl 2h")],
-    "kith dns -v web": [("web-1", "kith wait 'service web>=1'")],
+    "kith dns -v web": [("web-1", "kith register web:8080 && kith wait 'service web>=1'")],
     "kith members zone=b state=failed": until("kith rtt db-1 db-3") + CRASH,
     "kith watch members tag:role=db": RECOVER,
     "kith register ssh": [("b", "python3 -m http.server -b :: 22 &"),
