@@ -115,13 +115,12 @@ void kith_services_refuse_override(struct kith_request *r, const char *id, int r
 static void change(struct kith_request *r, const char *id)
 {
 	struct kith_offers *offers = r->s->host.offers;
-	const struct kith_override *known = kith_override_of(offers, id);
 	struct kith_override v = {.count = 0};
 	char why[KITH_OVERRIDE_WHY_BYTES];
 	int rc;
 
-	if (known != NULL && !kith_arg_flag(r, "reset"))
-		v = *known;
+	if (!kith_arg_flag(r, "reset"))
+		v = kith_overrides_copy(offers, id).override;
 	if (kith_override_read(r->args, &v, why) != 0) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "");
 		return;

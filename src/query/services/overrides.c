@@ -58,19 +58,27 @@ uint32_t kith_timed_drain_until_s(const struct kith_offers *o, const char *id)
 	return e != NULL ? e->drained_until_s : 0;
 }
 
+static size_t used_bytes(const struct kith_overridden *e)
+{
+	return offsetof(struct kith_overridden, override.edits) +
+	       e->override.count * sizeof(struct kith_edit);
+}
+
 struct kith_overridden kith_overrides_copy(const struct kith_offers *o, const char *id)
 {
 	const struct kith_overridden *known = kith_overrides_find(o, id);
-	struct kith_overridden empty = {.drained_until = 0};
+	struct kith_overridden copy = {};
 
-	KITH_ASSERT(strlen(id) < sizeof(empty.id));
-	memcpy(empty.id, id, strlen(id) + 1);
-	return known != NULL ? *known : empty;
+	KITH_ASSERT(strlen(id) < sizeof(copy.id));
+	memcpy(copy.id, id, strlen(id) + 1);
+	if (known != NULL)
+		memcpy(&copy, known, used_bytes(known));
+	return copy;
 }
 
 /* --- changing --- */
 
-static int insert_at(struct kith_offers *o, uint32_t place)
+static int insert_at(struct kith_offers *o, uint32_t place, size_t room_bytes)
 {
 	struct kith_overridden *e;
 	void *all = (void *)o->overrides.all;
@@ -81,11 +89,26 @@ static int insert_at(struct kith_offers *o, uint32_t place)
 			   sizeof(struct kith_overridden *)))
 		return KITH_ENOMEM;
 	o->overrides.all = (struct kith_overridden **)all;
-	e = kith_mem_new(&o->alloc, 1, sizeof(*e));
+	e = kith_mem_new(&o->alloc, 1, room_bytes);
 	if (e == NULL)
 		return KITH_ENOMEM;
+	e->room_bytes = room_bytes;
 	for (uint32_t i = o->overrides.count++; i > place; i--)
 		o->overrides.all[i] = o->overrides.all[i - 1];
+	o->overrides.all[place] = e;
+	return 0;
+}
+
+static int widen_at(struct kith_offers *o, uint32_t place, size_t room_bytes)
+{
+	struct kith_overridden *e = o->overrides.all[place];
+
+	if (room_bytes <= e->room_bytes)
+		return 0;
+	e = o->alloc.realloc(o->alloc.ctx, e, room_bytes);
+	if (e == NULL)
+		return KITH_ENOMEM;
+	e->room_bytes = room_bytes;
 	o->overrides.all[place] = e;
 	return 0;
 }
@@ -105,14 +128,32 @@ void kith_overrides_free(struct kith_offers *o)
 	kith_mem_free(&o->alloc, (void *)o->overrides.all);
 }
 
+/* The loop asks for the first end in every turn, so only a change may walk the table. */
+static void note_first_end(struct kith_offers *o)
+{
+	o->overrides.first_end = KITH_NEVER;
+	for (uint32_t i = 0; i < o->overrides.count; i++) {
+		const kith_us end = o->overrides.all[i]->drained_until;
+
+		if (end != 0)
+			o->overrides.first_end = kith_us_min(o->overrides.first_end, end);
+	}
+}
+
 int kith_overrides_store(struct kith_offers *o, const struct kith_overridden *e)
 {
 	const uint32_t place = place_of(o, e->id);
-	const int rc = kith_overrides_find(o, e->id) == NULL ? insert_at(o, place) : 0;
+	const int rc = kith_overrides_find(o, e->id) == NULL ? insert_at(o, place, used_bytes(e))
+							     : widen_at(o, place, used_bytes(e));
 
-	if (rc == 0)
-		*o->overrides.all[place] = *e;
-	return rc;
+	if (rc != 0)
+		return rc;
+	const size_t room_bytes = o->overrides.all[place]->room_bytes;
+
+	memcpy(o->overrides.all[place], e, used_bytes(e));
+	o->overrides.all[place]->room_bytes = room_bytes;
+	note_first_end(o);
+	return 0;
 }
 
 void kith_overrides_prune(struct kith_offers *o, const char *id)

@@ -20,13 +20,15 @@ enum { KITH_OVERRIDES_MAX = 512 }; /* ids, as many as a host has services */
 
 struct kith_overridden {
 	char id[KITH_SERVICE_ID_MAX + 1]; /* "": the host, which can have only a drain */
-	struct kith_override override;
-	kith_us drained_until;	  /* 0: it has no timed drain */
-	uint32_t drained_until_s; /* the same in unix time, as it is published */
+	kith_us drained_until;		  /* 0: it has no timed drain */
+	uint32_t drained_until_s;	  /* the same in unix time, as it is published */
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
+	size_t room_bytes;	       /* allocated for an entry of the table; it never shrinks */
+	struct kith_override override; /* last, because such an entry ends with its last edit */
 };
 
-/* The results are borrowed until the next change. */
+/* The results are borrowed until the next change. They lack the unused edits, so only
+ * kith_overrides_copy() may copy one. */
 /* Returns the i-th in the order of the ids, or NULL after the last. */
 const struct kith_overridden *kith_overrides_at(const struct kith_offers *o, uint32_t i);
 /* Returns NULL if the id has neither an override nor a timed drain. */
@@ -51,7 +53,8 @@ uint32_t kith_timed_drain_until_s(const struct kith_offers *o, const char *id);
 /* Replaces all that is decided about wanted->id, without a test of its size, and publishes it. */
 [[nodiscard]] int kith_overrides_put(struct kith_offers *o, kith_us now,
 				     const struct kith_overridden *wanted);
-/* Only enters it in the table. KITH_EFULL or KITH_ENOMEM, if the id is new there. */
+/* Only enters it in the table. KITH_EFULL if the id is new there; KITH_ENOMEM if it is new, or
+ * has more edits than ever before. */
 [[nodiscard]] int kith_overrides_store(struct kith_offers *o, const struct kith_overridden *e);
 /* Removes the id from the table if nothing is decided about it. */
 void kith_overrides_prune(struct kith_offers *o, const char *id);

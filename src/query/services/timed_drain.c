@@ -56,32 +56,33 @@ int kith_timed_drain_cancel_all(struct kith_offers *o, kith_us now)
 	return rc;
 }
 
-/* The undrain of the host would also end the drain of a shutdown. */
-static kith_us end_of(const struct kith_offers *o, const struct kith_overridden *e)
+static void retry_later(struct kith_offers *o, kith_us now, const char *id)
 {
-	return e->drained_until != 0 && !o->is_shutting_down ? e->drained_until : KITH_NEVER;
+	struct kith_overridden later = kith_overrides_copy(o, id);
+
+	later.drained_until = kith_us_add(now, RETRY_GAP);
+	(void)kith_overrides_store(o, &later); /* its entry has room, so this cannot fail */
 }
 
 bool kith_timed_drain_expire(struct kith_offers *o, kith_us now, char id[KITH_SERVICE_ID_MAX + 1])
 {
-	for (uint32_t i = 0; i < o->overrides.count; i++) {
-		if (end_of(o, o->overrides.all[i]) > now)
+	for (uint32_t i = 0; i < o->overrides.count && kith_timed_drain_deadline(o) <= now; i++) {
+		const kith_us end = o->overrides.all[i]->drained_until;
+
+		if (end == 0 || end > now)
 			continue;
 		memcpy(id, o->overrides.all[i]->id, KITH_SERVICE_ID_MAX + 1);
 		if (id[0] == '\0' && kith_offers_maintain(o, now, NULL, false, "") != 0)
 			kith_offers_review_by(o, kith_us_add(now, RETRY_GAP));
 		if (kith_timed_drain_cancel(o, now, id) == 0)
 			return true;
-		o->overrides.all[i]->drained_until = kith_us_add(now, RETRY_GAP);
+		retry_later(o, now, id);
 	}
 	return false;
 }
 
+/* The undrain of the host would also end the drain of a shutdown. */
 kith_us kith_timed_drain_deadline(const struct kith_offers *o)
 {
-	kith_us at = KITH_NEVER;
-
-	for (uint32_t i = 0; i < o->overrides.count; i++)
-		at = kith_us_min(at, end_of(o, o->overrides.all[i]));
-	return at;
+	return o->overrides.count > 0 && !o->is_shutting_down ? o->overrides.first_end : KITH_NEVER;
 }

@@ -171,6 +171,21 @@ static void an_override_blocks_no_later_definition(void **state)
 	assert_int_equal(record()->def.weight, 0);
 }
 
+static void an_entry_holds_only_its_edits(void **)
+{
+	must_register(db);
+	must_override("{'weight':7}");
+	assert_in_range(kith_overrides_find(offers, "db")->room_bytes, 1, 1000);
+	must_override("{'tag':['x','y'],'meta':{'b':'3'}}");
+	assert_in_range(kith_overrides_find(offers, "db")->room_bytes, 1, 3000);
+	node->put_rc = KITH_ENOMEM;
+	assert_int_equal(kith_overrides_set(offers, now, "db", &(struct kith_override){}),
+			 KITH_ENOMEM);
+	node->put_rc = 0;
+	must_override("{'weight':8}");
+	assert_string_equal(words(), "canary v2 x y a=1 b=3 ");
+}
+
 /* --- timed drains --- */
 
 static void a_timed_drain_outlasts_its_service(void **state)
@@ -216,6 +231,20 @@ static void the_end_of_the_hosts_drain_leaves_other_drains(void **state)
 	assert_true(expires_at(now + HOUR));
 	assert_false(kith_offers_is_drained(offers));
 	assert_true(record()->def.maintenance);
+}
+
+static void the_deadline_follows_the_first_drain(void **)
+{
+	must_register(db);
+	must_override("{'weight':7}");
+	assert_int_equal(kith_timed_drain_deadline(offers), KITH_NEVER);
+	drain_for_an_hour(NULL);
+	assert_int_equal(kith_timed_drain_start(offers, now, "db", "", now + KITH_SECOND, 1), 0);
+	assert_int_equal(kith_timed_drain_deadline(offers), now + KITH_SECOND);
+	assert_int_equal(kith_timed_drain_cancel(offers, now, "db"), 0);
+	assert_int_equal(kith_timed_drain_deadline(offers), now + HOUR);
+	assert_true(expires_at(now + HOUR));
+	assert_int_equal(kith_timed_drain_deadline(offers), KITH_NEVER);
 }
 
 static void no_drain_ends_during_a_shutdown(void **state)
@@ -308,9 +337,11 @@ int main(void)
 		TEST(edits_and_ids_have_limits),
 		TEST(the_size_is_checked_with_the_tags_to_come),
 		TEST(an_override_blocks_no_later_definition),
+		TEST(an_entry_holds_only_its_edits),
 		TEST(a_timed_drain_outlasts_its_service),
 		TEST(the_wall_clock_ends_a_drain_after_a_reboot),
 		TEST(the_end_of_the_hosts_drain_leaves_other_drains),
+		TEST(the_deadline_follows_the_first_drain),
 		TEST(no_drain_ends_during_a_shutdown),
 		TEST(a_refused_end_is_tried_again),
 		TEST(the_stored_copy_of_a_timed_drain_ends_with_it),
