@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive [NAME]]]
+ * crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive [NAME [varied]]]]
  *
  * Writes into the state directory of a kithd that is not running what it would have kept of a cluster with
  * so many members, m1, m2, ..., who offer so many services, s1 to s1000 in turn. Each is a node of its own
@@ -11,7 +11,8 @@
  * With a port they do not end but live on in this process, at 127.1.X.Y:PORT each, and it says "ready":
  * they probe and answer as any others do, but seldom, and by UDP alone, so that a thousand find room on a
  * part of one core. Passive ones only answer, and do not know each other, so that ten thousand fit.
- * With a NAME, each member also offers a service of that name.
+ * With a NAME, each member also offers a service of that name. Varied ones differ in weight and in the tags
+ * t0 to t7, and a twentieth each is drained, warns or has port 81 instead of 80.
  */
 #include "core/node/share.h"
 #include "files/authority.h"
@@ -40,7 +41,7 @@ static struct {
 	struct kith_idfile id; /* of the state directory */
 	struct kith_pool *pool;
 	uint16_t port;
-	bool is_passive;
+	bool is_passive, is_varied;
 	const char *common; /* the service that every member offers, or NULL */
 } crowd;
 
@@ -112,12 +113,30 @@ static void offer(struct member *m, uint32_t k)
 	need(kith_node_service_put(m->node, kith_clock_now(), &def) == 0, "a service");
 }
 
+static void offer_common(struct member *m)
+{
+	struct kith_service_def def = {.name = crowd.common, .port = 80, .weight = 1};
+	uint8_t tags[1 + 8 * 3] = {0x90};
+
+	if (crowd.is_varied) {
+		const long oddity = lrand48() % 20, tag_bits = lrand48();
+
+		def.weight = (uint16_t)(lrand48() % 100);
+		def.maintenance = oddity == 0;
+		def.health = oddity == 1 ? KITH_SERVICE_WARNING : KITH_SERVICE_PASSING;
+		def.port += oddity == 2;
+		for (uint8_t tag = 0; tag < 8; tag++)
+			if ((tag_bits >> tag & 1) != 0)
+				memcpy(tags + 1 + 3 * (tags[0]++ & 15), (uint8_t[]){0xa2, 't', '0' + tag}, 3);
+		def.tags = (struct kith_bytes){tags, 1 + 3 * (tags[0] & 15u)};
+	}
+	need(kith_node_service_put(m->node, kith_clock_now(), &def) == 0, "a service");
+}
+
 /* Member i of so many, with its share of the services. */
 static void begin_member(struct member *m, uint32_t i, uint32_t members, uint32_t services)
 {
 	struct kith_certificate cert = {.rights = KITH_RIGHT_SERVICE, .roles = "*"};
-	const struct kith_service_def common = {
-		.name = crowd.common, .id = crowd.common, .port = 80, .weight = 1};
 	uint8_t bytes[KITH_CERTIFICATE_MAX];
 	struct kith_config c;
 	size_t len = sizeof bytes;
@@ -138,8 +157,8 @@ static void begin_member(struct member *m, uint32_t i, uint32_t members, uint32_
 	for (k = 0; k < services; k++)
 		if ((k + k / NAMES) % members == i - 1) /* those of one name are at different ones */
 			offer(m, k);
-	if (common.name != NULL)
-		need(kith_node_service_put(m->node, kith_clock_now(), &common) == 0, "a service");
+	if (crowd.common != NULL)
+		offer_common(m);
 	drain(m);
 }
 
@@ -286,10 +305,11 @@ int main(int argc, char **argv)
 	struct member host, *all = NULL;
 	uint32_t members, services;
 
-	crowd.is_passive = (argc == 7 || argc == 8) && strcmp(argv[6], "passive") == 0;
-	crowd.common = argc == 8 ? argv[7] : NULL;
+	crowd.is_passive = argc >= 7 && argc <= 9 && strcmp(argv[6], "passive") == 0;
+	crowd.common = argc >= 8 ? argv[7] : NULL;
+	crowd.is_varied = argc == 9 && strcmp(argv[8], "varied") == 0;
 	need(argc == 5 || argc == 6 || crowd.is_passive,
-	     "usage: crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive [NAME]]]");
+	     "usage: crowd AUTHORITY STATE MEMBERS SERVICES [PORT [passive [NAME [varied]]]]");
 	members = (uint32_t)strtoul(argv[3], NULL, 10);
 	services = (uint32_t)strtoul(argv[4], NULL, 10);
 	crowd.port = argc >= 6 ? (uint16_t)strtoul(argv[5], NULL, 10) : USUAL_PORT;
