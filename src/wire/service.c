@@ -209,15 +209,26 @@ int kith_service_body_write(const struct kith_service_body *s, uint8_t *out, siz
 	return 0;
 }
 
+/* A selection by tag walks the tags of every instance, and starting the parser for each took half
+ * of its time. The bytes are valid, so the short forms need no parser. */
 int kith_texts_next(struct kith_bytes texts, size_t *at, struct kith_bytes *text)
 {
+	enum { FIXARRAY = 0x90, FIXARRAY_MAX = 15, FIXSTR = 0xa0, FIXSTR_MAX = 31 };
 	struct kith_mp_in in = {.bytes = texts, .at = *at};
 
-	if (*at == 0 && texts.len > 0)
+	if (*at == 0 && texts.len > 0 && (texts.p[0] & ~FIXARRAY_MAX) == FIXARRAY)
+		in.at = 1;
+	else if (*at == 0 && texts.len > 0)
 		(void)kith_mp_get_array(&in);
 	*at = in.at;
 	if (in.at >= texts.len)
 		return 0;
+	if ((texts.p[in.at] & ~FIXSTR_MAX) == FIXSTR) {
+		*text = (struct kith_bytes){texts.p + in.at + 1, texts.p[in.at] & FIXSTR_MAX};
+		*at += 1 + text->len;
+		KITH_ASSERT(*at <= texts.len);
+		return 1;
+	}
 	*text = kith_mp_get_str(&in);
 	KITH_ASSERT(!in.bad);
 	*at = in.at;
