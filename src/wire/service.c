@@ -116,23 +116,40 @@ static void read_all(struct kith_rd *r, struct kith_service_body *s)
 	}
 }
 
+static void read_fields(struct kith_rd *r, struct kith_bytes body, struct kith_service_body *s)
+{
+	*s = (struct kith_service_body){.flags = 0};
+	kith_rd_init(r, body.p, body.len);
+	kith_rd_copy(r, s->key, sizeof(s->key));
+	s->flags = kith_rd_u8(r);
+	if ((s->flags & KITH_SERVICE_DELETED) != 0)
+		return;
+	if ((s->flags & KITH_SERVICE_PART) != 0) {
+		s->index = kith_rd_u8(r);
+		s->piece = read_bytes(r, kith_rd_left(r));
+	} else {
+		read_all(r, s);
+	}
+}
+
 bool kith_service_body_split(struct kith_bytes body, struct kith_service_body *s)
 {
 	struct kith_rd r;
 
-	*s = (struct kith_service_body){.flags = 0};
-	kith_rd_init(&r, body.p, body.len);
-	kith_rd_copy(&r, s->key, sizeof(s->key));
-	s->flags = kith_rd_u8(&r);
-	if ((s->flags & KITH_SERVICE_DELETED) != 0)
-		return !r.bad;
-	if ((s->flags & KITH_SERVICE_PART) != 0) {
-		s->index = kith_rd_u8(&r);
-		s->piece = read_bytes(&r, kith_rd_left(&r));
-	} else {
-		read_all(&r, s);
-	}
+	read_fields(&r, body, s);
 	return !r.bad;
+}
+
+/* It must lie behind the fields, because any local program can choose the bytes of those. */
+const uint8_t *kith_service_manifest(struct kith_bytes body)
+{
+	struct kith_service_body s;
+	struct kith_rd r;
+
+	read_fields(&r, body, &s);
+	if ((s.flags & KITH_SERVICE_INVENTORY) != 0 || kith_rd_u8(&r) != KITH_MANIFEST_TAG)
+		return NULL;
+	return kith_rd_bytes(&r, KITH_MANIFEST_HASH);
 }
 
 int kith_service_body_read(struct kith_bytes body, struct kith_service_body *s)

@@ -16,6 +16,10 @@
  *
  *	... len16 ports | parts u8 | digest[8]
  *	0 key[8] | 8 flags | 9 index u8 | piece ...
+ *
+ * Any body but that of a part or an inventory may go on with a manifest (core/services/manifest.h):
+ *
+ *	... | 1 u8 | hash[16]
  */
 #ifndef KITH_WIRE_SERVICE_H
 #define KITH_WIRE_SERVICE_H
@@ -32,6 +36,7 @@ enum kith_service_flag {
 	KITH_SERVICE_INVENTORY = 1 << 5    /* a deletion that is a page of core/services/inventory.h */
 };
 enum { KITH_SERVICE_DIGEST = 8, KITH_SERVICE_PART_HEAD = KITH_SERVICE_KEY + 2 };
+enum { KITH_MANIFEST_TAG = 1, KITH_MANIFEST_HASH = 16 };
 
 struct kith_service_body {
 	uint8_t key[KITH_SERVICE_KEY]; /* of the id, so that two of an owner have two */
@@ -51,6 +56,8 @@ struct kith_service_body {
 [[nodiscard]] int kith_service_body_read(struct kith_bytes body, struct kith_service_body *s);
 /* Only finds the fields, for a body that has been read before. Returns false if it is truncated. */
 [[nodiscard]] bool kith_service_body_split(struct kith_bytes body, struct kith_service_body *s);
+/* Returns the hash of the body's manifest, or NULL if it has none. */
+const uint8_t *kith_service_manifest(struct kith_bytes body);
 /* *len is room in, length out. KITH_EINVAL: as above; KITH_ETOOBIG: no room. */
 [[nodiscard]] int kith_service_body_write(const struct kith_service_body *s, uint8_t *out, size_t *len);
 

@@ -28,8 +28,8 @@ SETTLE_S = 20
 SETTINGS = "[dns]\nlisten =\n"  # the daemons would share its default address
 DNS_PORT = 8600
 QUERY = struct.pack("!6H", 1, 0, 1, 0, 0, 0) + b"\2s1\7service\4kith\10internal\0\0\1\0\1"
-COLUMNS = {"answer s": 2, "its CPU s": 2, "ready s": 2, "join CPU s": 2, "peak MB": 1, "private MB": 1,
-           "idle ms/s": 2, "sends B/s": 0}  # and decimals
+COLUMNS = {"answer s": 2, "its CPU s": 2, "ready s": 2, "join CPU s": 2, "checked s": 2, "peak MB": 1,
+           "private MB": 1, "idle ms/s": 2, "sends B/s": 0}  # and decimals
 Results = dict[str, list[float]]
 
 
@@ -114,17 +114,20 @@ def measure(directory: pathlib.Path, members: int, instances: int, build: pathli
         for host in hosts[:-options.runs]:
             await_true(lambda: host.knows(others, instances), "the cluster", 0.2)
         for known, host in enumerate(hosts[-options.runs:], others + 1):
-            began, signatures = time.monotonic(), 2 * (known - 1) + instances
+            began = time.monotonic()
             newcomers[host] = stack.enter_context(
                 host.start(f"[dns]\nlisten = {host.address}:{DNS_PORT}\n", kithd_of(build)))
             first = first_answer(host) if instances > 0 else set()
             if first:
                 results["answer s"].append(time.monotonic() - began)
                 results["its CPU s"].append(cpu_s(newcomers[host]))
-            await_true(lambda: host.counters().get("signatures_checked", 0) >= signatures
+            await_true(lambda: host.counters().get("signatures_checked", 0) >= 2 * (known - 1)
                        and host.knows(known, instances), "a newcomer", 0.01)
             results["ready s"].append(time.monotonic() - began)
             results["join CPU s"].append(cpu_s(newcomers[host]))
+            await_true(lambda: host.counters()["signatures_checked"] >= 2 * (known - 1) + instances,
+                       "the later checks", 0.05)
+            results["checked s"].append(time.monotonic() - began)
             results["peak MB"].append(memory_mb(newcomers[host], "VmHWM"))
             if first and first != (last := first_answer(host)):
                 raise SystemExit(f"{host.name} answered with {len(first)} addresses, then with {len(last)}")

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/text.h"
+#include "wire/service.h"
 #include "wire/vouching.h"
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +137,18 @@ static void try_record(const uint8_t *p, size_t len)
 	try_revocation(body);
 }
 
+/* No field may reach into a manifest. */
+static void try_service(struct kith_bytes body)
+{
+	const uint8_t *hash = kith_service_manifest(body);
+	struct kith_service_body s;
+
+	if (hash == NULL)
+		return;
+	is_inside((struct kith_bytes){hash, KITH_MANIFEST_HASH}, body);
+	KITH_ASSERT(kith_service_body_split((struct kith_bytes){body.p, (size_t)(hash - 1 - body.p)}, &s));
+}
+
 /* The same bytes with a header that fits, so that mutations reach the body. */
 static void try_with_good_header(const uint8_t *buf, size_t len)
 {
@@ -162,6 +175,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *buf, size_t len)
 	try_suspicion(all);
 	try_vouching(all);
 	try_revocation(all);
+	try_service(all);
 	try_tags(all);
 	return 0;
 }

@@ -9,6 +9,7 @@
 #include "core/members/trace.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
+#include "core/services/manifest.h"
 #include "core/transport/gossip.h"
 #include "core/transport/packet.h"
 #include "core/transport/tree.h"
@@ -153,7 +154,9 @@ void kith_fetch_on_request(struct kith_node *n, struct kith_peer *from, const st
 	while (kith_record_id_next(m->blob, &at, &id) == 1) {
 		const struct stored s = look_up(n, &id);
 
-		if (s.record == NULL || !kith_charge(n, from, KITH_CHARGE_RETURNED))
+		if (s.record == NULL || !kith_charge(n, from, KITH_CHARGE_RETURNED) ||
+		    (id.kind == KITH_RECORD_SERVICE &&
+		     !kith_manifest_vet(n, s.owner, kith_catalogue_find(n, s.owner, id.subject))))
 			continue;
 		if ((id.epoch == 0 || (id.kind == KITH_RECORD_MEMBER && s.owner->is_renewed)) &&
 		    s.owner != introduced) {

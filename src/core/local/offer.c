@@ -8,6 +8,7 @@
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
 #include "core/services/inventory.h"
+#include "core/services/manifest.h"
 #include "core/services/parts.h"
 #include "core/services/severity.h"
 #include "core/transport/gossip.h"
@@ -96,7 +97,10 @@ static struct kith_service_pending *next_due(struct kith_node *n, bool is_last_c
 /* Signs, stores and gossips one record. Returns false without memory. */
 static bool publish(struct kith_node *n, struct kith_bytes body, enum kith_lane lane)
 {
-	struct kith_fact *record = kith_own_service(n, n->offers->seq + 1, body);
+	uint8_t longer[KITH_PARTS_BODY];
+	const bool is_last = kith_own_offers_queued(n, NULL) <= 1;
+	struct kith_fact *record =
+		kith_own_service(n, n->offers->seq + 1, is_last ? kith_manifest_append(n, body, longer) : body);
 	struct kith_service_entry *entry;
 
 	if (record == NULL)

@@ -10,7 +10,7 @@
  *	16 mid[16] | 32 body ... | len-16 mac[16]        times in unix seconds, 0 = never
  *	flag 0: the member is unconfirmed, and `since` is the time of its reported failure
  *	flag 1: the host was ready (core/node/readiness.h); flag 2: it was neither ready nor informed,
- *	or it was expelled or expired
+ *	or it was expelled or expired, or had unchecked services
  *	flag 3: the member is restarting and silent
  *	Only in a partial mesh: flag 4: the forgotten member had failed; flag 5: the host was a hub;
  *	flag 6: the host has reached the member directly; flag 7: it still does, at its first address,
@@ -46,6 +46,7 @@ struct kith_kept {
 	uint32_t newest; /* `written` of the newest entry restored; 0: none */
 	kith_us marked_answer_at; /* the `answered` of the last mark handed out */
 	bool is_marked_out; /* the last entry says that this node is expelled or expired */
+	bool lacks_services; /* unchecked ones, so no start may be ready from these entries */
 	bool has_mark;   /* a mark was restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };

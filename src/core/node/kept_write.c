@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "core/local/addresses.h"
+#include "core/services/manifest.h"
 #include "core/trust/trust.h"
 
 /* A time of the monotonic clock as unix seconds; 0: never. */
@@ -28,9 +29,9 @@ static void write_head(struct kith_node *n, struct kith_wr *w, enum kind kind,
 {
 	const bool is_out = is_self_out(n);
 
-	if (!is_out && n->partners->ready == KITH_READY_YES)
+	if (!is_out && !n->kept->lacks_services && n->partners->ready == KITH_READY_YES)
 		flags |= FLAG_READY;
-	else if (is_out || !n->partners->is_informed)
+	else if (is_out || n->kept->lacks_services || !n->partners->is_informed)
 		flags |= FLAG_UNINFORMED;
 	if (kith_mesh_self_was_hub(n))
 		flags |= FLAG_HUB;
@@ -172,7 +173,7 @@ static struct kith_service_entry *unkept_offer(const struct kith_node *n, const 
 	uint32_t i;
 
 	for (i = 0; os != NULL && i < os->count; i++)
-		if (!os->table[i].is_kept)
+		if (!os->table[i].is_kept && !os->table[i].is_unchecked)
 			return &os->table[i];
 	return NULL;
 }
@@ -193,6 +194,12 @@ int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
 	const uint32_t slots = kith_slab_end(&n->peers->table), tombs = slots + n->tombs->count;
 	const uint32_t all = tombs + n->words->count;
 
+	if (n->own->is_over)
+		kith_manifest_check(n, UINT32_MAX);
+	if (k->lacks_services != n->catalogue->is_checking) {
+		k->lacks_services = n->catalogue->is_checking;
+		k->at = k->marked = 0;
+	}
 	for (; k->at < slots; k->at++) {
 		struct kith_peer *p = kith_peer_at(n, k->at);
 		struct kith_service_entry *o;

@@ -15,6 +15,7 @@
 void kith_catalogue_fini(struct kith_node *n)
 {
 	KITH_ASSERT(n->catalogue->count == 0); /* they went with their owners */
+	kith_timer_fini(n, &n->catalogue->check_timer);
 	kith_mem_free(&n->alloc, n->catalogue->by_slot);
 	memset(n->catalogue, 0, sizeof(*n->catalogue));
 }
@@ -276,6 +277,12 @@ static void complete(struct kith_node *n, struct kith_peer *owner, struct kith_s
 	unref_whole(n, before);
 }
 
+void kith_catalogue_remove(struct kith_node *n, const struct kith_peer *owner, struct kith_service_entry *o)
+{
+	expire(n, owner, offers_of(n, owner), o);
+	kith_leaf_renew(n, owner);
+}
+
 static void make_room(struct kith_node *n, const struct kith_peer *owner,
 		      const struct kith_service_record *record)
 {
@@ -332,7 +339,9 @@ struct kith_service_entry *kith_catalogue_add(struct kith_node *n, struct kith_p
 	}
 	if (owner->status == KITH_STATUS_FAILED)
 		kith_catalogue_note_failed(n, owner);
-	kith_leaf_renew(n, owner);
+	o->is_unchecked = n->catalogue->is_covered;
+	if (!o->is_unchecked)
+		kith_leaf_renew(n, owner);
 	return o;
 }
 

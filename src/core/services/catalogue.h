@@ -47,6 +47,7 @@ struct kith_service_entry {
 	bool awaits_event : 1;            /* until its owner is back (core/services/changes.h) */
 	bool awaits_added : 1;            /* that event must report it as new */
 	bool withholds_roles : 1;         /* see core/ingest/roles.h */
+	bool is_unchecked : 1;            /* only a manifest proves it (core/services/manifest.h) */
 };
 
 /* Those of one owner. */
@@ -66,6 +67,10 @@ struct kith_catalogue {
 	uint32_t wholes; /* services held whole that were told in parts */
 	uint64_t changes;
 	uint32_t first_failed_slot; /* no failed member in an earlier slot has live records */
+	bool is_covered;  /* a manifest proves the records that enter now; the caller renews the leaf */
+	bool is_checking; /* there may be unchecked entries, */
+	uint32_t unchecked_slot; /* from this owner on */
+	struct kith_timer check_timer;
 };
 
 void kith_catalogue_fini(struct kith_node *n);
@@ -137,6 +142,8 @@ void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner);
 /* The owner's record is a newer one: what it offered in a life before becomes former, or goes, if it was
  * held failed (`was_up` is false) or says now that it has left. */
 void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool was_up);
+/* Removes the entry without a word of its owner. */
+void kith_catalogue_remove(struct kith_node *n, const struct kith_peer *owner, struct kith_service_entry *o);
 /* The peer is forgotten, and its slot is given back. This causes no event. */
 void kith_catalogue_forget(struct kith_node *n, struct kith_peer *owner);
 /* Asserts that all is what it should be. */

@@ -8,10 +8,12 @@
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
+#include "core/services/manifest.h"
 #include "core/sync/sync.h"
 #include "seal/certificate.h"
 
 enum { CHAINS = 1 << 15, LARGE_BYTES = 16 << 10, READ_BYTES = 1 << 20 };
+enum { COVERED_PER_SIGNATURE = 16 }; /* storing that many records takes as long as one check */
 
 /* An `owner` message, or a service record. It is in one chain: that of its
  * service, or else that of its member. */
@@ -29,6 +31,7 @@ struct kith_backlog {
 	struct entry *entries; /* owned */
 	uint32_t room, count;
 	uint32_t member_at, service_at; /* the timer has checked those before */
+	uint32_t manifest_at;		/* those before have had their chance of a manifest */
 	uint32_t spent;			/* signatures since the timer last ran */
 	size_t total_bytes;
 	uint64_t read_bytes, checked_at_bytes; /* of the stream, at the last timer and checks */
@@ -54,10 +57,87 @@ static void check(struct kith_node *n, struct kith_backlog *b, struct entry *e)
 	struct kith_msg m;
 
 	if (!e->is_checked && kith_msg_next(plain, &(size_t){0}, &m, &(uint32_t){0}) == 1) {
-		b->spent += kith_sync_signatures(&m);
+		b->spent += n->catalogue->is_covered ? 0 : kith_sync_signatures(&m);
 		b->is_broken = b->is_broken || !kith_sync_apply(n, b->stream, &m);
 	}
 	e->is_checked = true;
+}
+
+/* Returns the body of a service record that is still unchecked, and otherwise nothing. */
+static struct kith_bytes peek(const struct entry *e, struct kith_bytes *record,
+			      struct kith_record_head *head)
+{
+	const struct kith_bytes plain = {e->bytes, e->len};
+	struct kith_msg m;
+
+	if (e->is_checked || kith_msg_next(plain, &(size_t){0}, &m, &(uint32_t){0}) != 1 ||
+	    m.kind != KITH_MSG_RECORD || kith_record_read(m.blob.p, m.blob.len, head) != 0)
+		return (struct kith_bytes){};
+	*record = m.blob;
+	return kith_record_body(m.blob.p, head);
+}
+
+static void check_newest_manifest(struct kith_node *n, struct kith_backlog *b, struct entry *first,
+				  const struct entry *end)
+{
+	struct kith_record_head head;
+	struct entry *newest = NULL;
+	struct kith_bytes record;
+	uint32_t newest_seq = 0;
+
+	for (struct entry *e = first; e < end; e++) {
+		const struct kith_bytes body = peek(e, &record, &head);
+
+		if (body.len > 0 && head.seq > newest_seq && kith_service_manifest(body) != NULL) {
+			newest = e;
+			newest_seq = head.seq;
+		}
+	}
+	if (newest != NULL)
+		check(n, b, newest);
+}
+
+/* Stores the live services in these entries of one owner, if its manifest covers them. */
+static void check_by_manifest(struct kith_node *n, struct kith_backlog *b, struct entry *first,
+			      const struct entry *end)
+{
+	struct kith_bytes records[KITH_SERVICES_PER_OWNER];
+	struct entry *covered[KITH_SERVICES_PER_OWNER];
+	struct kith_record_head head;
+	uint32_t count = 0;
+
+	check_newest_manifest(n, b, first, end);
+	for (struct entry *e = first; e < end && count < KITH_SERVICES_PER_OWNER; e++) {
+		const struct kith_bytes body = peek(e, &records[count], &head);
+
+		if (body.len > 0 && (body.p[KITH_SERVICE_KEY] & KITH_SERVICE_DELETED) == 0)
+			covered[count++] = e;
+	}
+	const struct kith_peer *owner = count > 0 ? kith_peer_find(n, &head.owner) : NULL;
+
+	if (owner == NULL || !kith_manifest_covers(kith_catalogue_of(n, owner), records, count))
+		return;
+	b->spent += count / COVERED_PER_SIGNATURE;
+	n->catalogue->is_covered = n->catalogue->is_checking = true;
+	n->catalogue->unchecked_slot = 0;
+	for (uint32_t i = 0; i < count; i++)
+		check(n, b, covered[i]);
+	n->catalogue->is_covered = false;
+	kith_leaf_renew(n, owner);
+}
+
+/* While more of an owner's records may arrive, the node has time to check them one by one. */
+static void try_manifest(struct kith_node *n, struct kith_backlog *b, struct entry *e)
+{
+	uint32_t end = (uint32_t)(e - b->entries);
+
+	if (end < b->manifest_at ||
+	    (b->entries[b->count - 1].owner == e->owner && !b->stream->sync->is_over))
+		return;
+	while (end < b->count && b->entries[end].owner == e->owner)
+		end++;
+	b->manifest_at = end;
+	check_by_manifest(n, b, e, &b->entries[end]);
 }
 
 /* Members come first, because the node drops the gossip about an unknown member's services. */
@@ -66,6 +146,7 @@ static void check_next(struct kith_node *n, struct kith_backlog *b)
 	struct entry *e = &b->entries[b->member_at < b->count ? b->member_at : b->service_at++];
 
 	if (b->member_at == b->count) {
+		try_manifest(n, b, e);
 		check(n, b, e);
 		b->stream->unchecked_bytes -= e->len;
 		kith_mem_free(&n->alloc, e->bytes);
@@ -254,6 +335,8 @@ void kith_backlog_on_end(struct kith_node *n, const struct kith_sync *y)
 	if (b == NULL || b->stream->sync != y)
 		return;
 	kith_timer_fini(n, &b->timer);
+	if (n->catalogue->is_checking) /* the programs that waited for readiness go first */
+		kith_timer_set(n, &n->catalogue->check_timer, n->now + 100 * KITH_MS);
 	for (uint32_t i = b->service_at; i < b->count; i++)
 		kith_mem_free(&n->alloc, b->entries[i].bytes);
 	kith_mem_free(&n->alloc, b->entries);

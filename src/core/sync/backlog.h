@@ -6,6 +6,7 @@
  *	frame -> kith_backlog_park() -> timer or kith_backlog_expedite() -> kith_sync_apply()
  *
  * - Unchecked bytes decide only the order of the checks, and no other file can read them.
+ * - An owner's manifest can stand in for the signatures of its services (core/services/manifest.h).
  * - The sync ends, and informs the node, only after the last check.
  * - Only one sync in a node's life reads ahead. All others check each frame as it arrives.
  */

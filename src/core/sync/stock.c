@@ -8,6 +8,7 @@
 #include "core/runtime/state.h"
 #include "core/services/catalogue.h"
 #include "core/services/inventory.h"
+#include "core/services/manifest.h"
 #include "core/sync/sync.h"
 #include "core/transport/stream.h"
 #include "core/trust/fact.h"
@@ -69,12 +70,12 @@ void kith_stock_wanted(const struct kith_node *n, const struct kith_picks *want,
 	*count = i - want->at;
 }
 
-const struct kith_fact *kith_stock_record(const struct kith_node *n, const struct kith_pick *pick)
+const struct kith_fact *kith_stock_record(struct kith_node *n, const struct kith_pick *pick)
 {
 	const struct kith_peer *p = kith_peer_find(n, &pick->mid);
 	const struct kith_service_entry *o = p != NULL ? kith_catalogue_find(n, p, pick->key) : NULL;
 
-	return o != NULL && !o->is_former ? &o->record->fact : NULL;
+	return o != NULL && !o->is_former && kith_manifest_vet(n, p, o) ? &o->record->fact : NULL;
 }
 
 static bool pick(struct kith_node *n, struct kith_picks *picks, const struct kith_mid *mid,

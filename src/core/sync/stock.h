@@ -32,7 +32,7 @@ void kith_stock_list(const struct kith_node *n, const struct kith_peer *p, struc
 void kith_stock_wanted(const struct kith_node *n, const struct kith_picks *want, struct kith_stock_msg *out,
 		       uint32_t *count);
 /* The record of a pick, or NULL: it is gone. */
-const struct kith_fact *kith_stock_record(const struct kith_node *n, const struct kith_pick *pick);
+const struct kith_fact *kith_stock_record(struct kith_node *n, const struct kith_pick *pick);
 /* What the other has, or wants. False: malformed or out of order, or no memory. */
 [[nodiscard]] bool kith_stock_compare(struct kith_node *n, struct kith_stream *s, const struct kith_msg *m);
 

@@ -252,6 +252,16 @@ static bool is_signed(const struct kith_node *n, struct kith_bytes raw,
 			   kith_record_sig(raw.p, h)) == 0;
 }
 
+bool kith_fact_is_signed(struct kith_node *n, const struct kith_fact *record,
+			 const uint8_t identity[KITH_KEY_LEN])
+{
+	struct kith_record_head h;
+
+	KITH_COUNT(n, signatures_checked);
+	return record->is_verified || (kith_record_read(record->raw.p, record->raw.len, &h) == 0 &&
+				       is_signed(n, record->raw, &h, identity));
+}
+
 int kith_fact_record(struct kith_node *n, struct kith_bytes raw, const struct kith_record_head *h,
 		     const uint8_t identity[KITH_KEY_LEN], enum kith_belief belief,
 		     struct kith_fact **f)

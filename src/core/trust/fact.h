@@ -75,7 +75,7 @@ enum {
 enum kith_belief {
 	KITH_BELIEF_CHECK, /* not yet: the signature is to be checked */
 	KITH_BELIEF_OURS,  /* we signed them just now */
-	KITH_BELIEF_KEPT   /* they were checked before our restart (core/node/kept.h) */
+	KITH_BELIEF_KEPT   /* they are from our snapshot (core/node/kept.h), or in a manifest */
 };
 
 /* The fact of a certificate, read as *c already, that `issuer` signed; a new reference. KITH_ECERT,
@@ -91,6 +91,10 @@ enum kith_belief {
 				   const struct kith_record_head *h,
 				   const uint8_t identity[KITH_KEY_LEN], enum kith_belief belief,
 				   struct kith_fact **f);
+
+/* Checks the signature of a record that was believed without it. */
+bool kith_fact_is_signed(struct kith_node *n, const struct kith_fact *record,
+			 const uint8_t identity[KITH_KEY_LEN]);
 
 void kith_fact_ref(struct kith_fact *f);
 /* Drops one reference; NULL is fine. */

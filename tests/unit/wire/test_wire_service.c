@@ -163,6 +163,43 @@ static void values_are_walked(void **state)
 	assert_int_equal(kith_texts_next((struct kith_bytes){NULL, 0}, &at, &text), 0);
 }
 
+static void texts_are_walked_in_short_and_long_forms(void **)
+{
+	const struct kith_bytes texts = TEXT("\xdc\0\4\xa0\xd9\1x\xbfthe longest text of a short one\xda\0\2yz");
+	static const char *const expected[] = {"", "x", "the longest text of a short one", "yz"};
+	struct kith_bytes text;
+	size_t at = 0;
+
+	for (int i = 0; i < 4; i++) {
+		assert_int_equal(kith_texts_next(texts, &at, &text), 1);
+		assert_true(same(text, (struct kith_bytes){(const uint8_t *)expected[i], strlen(expected[i])}));
+	}
+	assert_int_equal(kith_texts_next(texts, &at, &text), 0);
+}
+
+/* A program chooses its meta, so the same bytes inside a field must not count. */
+static void a_manifest_lies_behind_the_fields(void **)
+{
+	static const char manifest[] = "\001sixteen bytes ok";
+	struct kith_service_body s = sample();
+	uint8_t bytes[1024];
+	size_t len = sizeof(bytes);
+
+	s.meta = (struct kith_bytes)TEXT("\x81\xa1k\xb1\001sixteen bytes ok");
+	assert_int_equal(kith_service_body_write(&s, bytes, &len), 0);
+	assert_null(kith_service_manifest((struct kith_bytes){bytes, len}));
+	memcpy(bytes + len, manifest, sizeof(manifest));
+	assert_null(kith_service_manifest((struct kith_bytes){bytes, len + KITH_MANIFEST_HASH}));
+	const struct kith_bytes whole = {bytes, len + 1 + KITH_MANIFEST_HASH};
+
+	assert_ptr_equal(kith_service_manifest(whole), bytes + len + 1);
+	bytes[KITH_SERVICE_KEY] = KITH_SERVICE_PART;
+	assert_null(kith_service_manifest(whole));
+	bytes[KITH_SERVICE_KEY] = KITH_SERVICE_DELETED | KITH_SERVICE_INVENTORY;
+	bytes[KITH_SERVICE_KEY + 1] = KITH_MANIFEST_TAG;
+	assert_null(kith_service_manifest(whole));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -171,6 +208,8 @@ int main(void)
 		cmocka_unit_test(what_is_out_of_form_is_refused),
 		cmocka_unit_test(an_unknown_health_is_refused),
 		cmocka_unit_test(values_are_walked),
+		cmocka_unit_test(texts_are_walked_in_short_and_long_forms),
+		cmocka_unit_test(a_manifest_lies_behind_the_fields),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
