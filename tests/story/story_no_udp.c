@@ -117,6 +117,23 @@ static void udp_goes_and_returns_without_a_failure(void)
 	cluster_free(&c);
 }
 
+/* Such a laptop is no branch, so its probes would meet the hub only once in 40 periods. */
+static void a_laptop_among_many_servers_falls_back_as_soon(void)
+{
+	enum { SERVERS = 40, LAST = SERVERS + 1 };
+	struct cluster *c = hotel_settle(hotel_new(1, SERVERS, 1));
+
+	story_others_stay_alive(c, CLUSTER_ANY);
+	for (int hotels = 0; hotels < 3; hotels++) {
+		block_udp(c, LAST);
+		wait_fallback(c, LAST, HUB, KITH_FALLBACK_TCP, 10 * S);
+		topology_block_udp(&c->net, LAST, false);
+		wait_fallback(c, LAST, HUB, KITH_FALLBACK_NONE, 130 * S);
+		cluster_run(c, 100 * S);
+	}
+	cluster_free(&c);
+}
+
 static void a_move_changes_the_transport_at_once(void)
 {
 	struct cluster *c = on_udp();
@@ -399,6 +416,7 @@ int main(void)
 		CALM_SCENE(a_neighbour_does_not_make_it_ready_before_its_hubs_answer),
 		CALM_SCENE(a_site_without_its_line_waits_for_no_test),
 		SCENE(udp_goes_and_returns_without_a_failure),
+		CALM_SCENE(a_laptop_among_many_servers_falls_back_as_soon),
 		CALM_SCENE(a_move_changes_the_transport_at_once),
 		SCENE(it_takes_part_in_events),
 		CALM_SCENE(the_hubs_know_of_its_death_within_ten_seconds),

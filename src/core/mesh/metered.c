@@ -74,6 +74,7 @@ void kith_mesh_wake(struct kith_node *n, const char *reason)
 void kith_mesh_on_miss(struct kith_node *n, const struct kith_peer *p)
 {
 	kith_mesh_count_miss(n, p);
+	kith_mesh_count_outer_miss(n, p);
 	if (n->mesh->is_beating && kith_mesh_is_neighbour(n, p) && is_beyond_line(n, p))
 		kith_mesh_wake(n, "missed ping");
 }

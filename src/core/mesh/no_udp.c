@@ -16,7 +16,7 @@
 #include "core/mesh/added.h"
 #include "core/trust/self.h"
 
-enum { DOUBT_MISSES = 2, PRESUMING_PERIODS = 8 };
+enum { DOUBT_MISSES = 2, OUTER_MISSES = 3, PRESUMING_PERIODS = 8 };
 
 bool kith_mesh_uses_tcp(const struct kith_node *n, const struct kith_peer *p)
 {
@@ -89,6 +89,18 @@ void kith_mesh_count_miss(struct kith_node *n, const struct kith_peer *p)
 	n->mesh->hub_misses += is_outer_hub(n, p) && n->mesh->hub_misses < DOUBT_MISSES;
 }
 
+void kith_mesh_count_outer_miss(struct kith_node *n, const struct kith_peer *p)
+{
+	n->mesh->outer_misses += n->mesh->is_partial && kith_mesh_is_neighbour(n, p) &&
+				 !kith_mesh_is_marked(p) && n->mesh->outer_misses < OUTER_MISSES;
+}
+
+bool kith_mesh_misses_outside(const struct kith_node *n)
+{
+	return n->mesh->outer_misses == OUTER_MISSES &&
+	       (n->own->body.profile & KITH_MEMBER_BEHIND_NAT) != 0;
+}
+
 /* --- presumed addresses ---------------------------------------------------------------------- */
 
 void kith_mesh_note_silence(struct kith_node *n, const struct kith_peer *p)
@@ -142,6 +154,8 @@ void kith_mesh_on_ack(struct kith_node *n, const struct kith_peer *p, bool is_ov
 {
 	struct kith_mesh_state *m = n->mesh;
 
+	if (!is_over_tcp && !kith_mesh_is_marked(p))
+		m->outer_misses = 0;
 	if (!is_outer_hub(n, p))
 		return;
 	if (!is_over_tcp)

@@ -154,12 +154,14 @@ static bool needs_watching(const struct kith_node *n)
 	return false;
 }
 
+/* Only the hubs show that UDP has gone, and among many servers their turn would come late. */
 void kith_mesh_judge_branch(struct kith_node *n)
 {
 	struct kith_mesh_state *m = n->mesh;
 
 	m->is_branch =
-		!m->is_hub && m->hubs > 0 && (n->now < m->listens_until || needs_watching(n));
+		!m->is_hub && m->hubs > 0 &&
+		(n->now < m->listens_until || kith_mesh_misses_outside(n) || needs_watching(n));
 }
 
 bool kith_mesh_self_is_branch(const struct kith_node *n)
