@@ -36,6 +36,7 @@ static void on_saved(void *daemon, enum kith_save what, uint64_t token, const ch
 	if (what == KITH_SAVE_SERVICES) {
 		kith_offering_saved(d, token, why == NULL);
 	} else if (what == KITH_SAVE_KEPT) {
+		d->has_rewritten_snapshot = d->runtime.snapshot.is_whole;
 		kith_wait_kept(&d->app, kith_control_time(), KITH_RPC_KEEP_MEMBERS, token, why == NULL);
 	} else if (why != NULL) {
 		kith_directory_list_unsigned(&d->directory, d->offering.offers);
