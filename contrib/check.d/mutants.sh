@@ -124,6 +124,7 @@ plant "the end of a drain lacks the digest before it" src/core/trust/replace.c \
 	's/kith_member_body_describes_drain(&n->own->body)/false/'
 plant "verdict digests are not compared" src/core/detector/verdicts.c \
 	's/if (digest == local || /if (digest == local || local == 0 || /'
+. "$top_srcdir/contrib/check.d/mutants.manifest"
 . "$top_srcdir/contrib/check.d/mutants.mesh"
 . "$top_srcdir/contrib/check.d/mutants.metered"
 . "$top_srcdir/contrib/check.d/mutants.nat"

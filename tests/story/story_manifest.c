@@ -110,6 +110,8 @@ static void a_stop_checks_and_stores_all(void **)
 
 	(void)join(c, NEWCOMER, SEED);
 	assert_int_equal(cluster_announce_restart(c, NEWCOMER, 30), 0);
+	cluster_wait_event(c, NEWCOMER, KITH_EVENT_LEAVE_DONE, CLUSTER_ANY, 3 * S + MS);
+	assert_true(kith_node_is_checking(cluster_node(c, NEWCOMER)));
 	assert_true(restarts_ready(c));
 	assert_int_equal(stats_of(c, NEWCOMER).service_records, ALL);
 	cluster_free(&c);

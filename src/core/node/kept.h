@@ -47,6 +47,7 @@ struct kith_kept {
 	kith_us marked_answer_at; /* the `answered` of the last mark handed out */
 	bool is_marked_out; /* the last entry says that this node is expelled or expired */
 	bool lacks_services; /* unchecked ones, so no start may be ready from these entries */
+	bool was_checking;   /* at the last entry */
 	bool has_mark;   /* a mark was restored */
 	uint8_t entry[KITH_KEPT_MAX]; /* lent */
 };

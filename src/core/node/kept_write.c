@@ -5,8 +5,11 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "core/local/addresses.h"
+#include "core/node/leave.h"
 #include "core/services/manifest.h"
 #include "core/trust/trust.h"
+
+enum { STOP_CHECKS_MAX = 16384 }; /* more signatures would delay a stop by over a second */
 
 /* A time of the monotonic clock as unix seconds; 0: never. */
 static uint32_t unix_s(const struct kith_node *n, kith_us at)
@@ -194,12 +197,12 @@ int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
 	const uint32_t slots = kith_slab_end(&n->peers->table), tombs = slots + n->tombs->count;
 	const uint32_t all = tombs + n->words->count;
 
-	if (n->own->is_over)
-		kith_manifest_check(n, UINT32_MAX);
-	if (k->lacks_services != n->catalogue->is_checking) {
-		k->lacks_services = n->catalogue->is_checking;
-		k->at = k->marked = 0;
-	}
+	if (n->leave->is_done && n->catalogue->count <= STOP_CHECKS_MAX)
+		kith_manifest_check(n, STOP_CHECKS_MAX);
+	if (k->was_checking && !n->catalogue->is_checking)
+		k->at = 0;
+	k->was_checking = n->catalogue->is_checking;
+	k->lacks_services |= k->was_checking;
 	for (; k->at < slots; k->at++) {
 		struct kith_peer *p = kith_peer_at(n, k->at);
 		struct kith_service_entry *o;
@@ -221,6 +224,9 @@ int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
 		if (!n->words->table[k->at - tombs].is_kept)
 			return word_entry(n, &n->words->table[k->at - tombs], entry);
 	k->at = 0;
+	if (k->lacks_services != k->was_checking) /* not earlier, because a write can be torn */
+		k->marked = 0;
+	k->lacks_services = k->was_checking;
 	return is_mark_due(n) ? mark_entry(n, entry) : 0;
 }
 

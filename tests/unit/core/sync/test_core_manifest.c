@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* A scripted seed gives a new node the records of an owner, with honest and dishonest manifests. */
 #include "base/bytes.h"
-#include "core/node/kept.h"
+#include "core/node/kept_format.h"
 #include "core/services/manifest.h"
 #include "unit/core/core_line.h"
 #include "unit/core/core_services.h"
@@ -337,7 +337,7 @@ static void a_save_that_outlasts_the_checks_misses_nothing(void **)
 	f.n->kept->at++;
 	fix_run(&f, KITH_SECOND);
 	while (kith_node_keep(f.n, &entry) == 1)
-		continue;
+		assert_int_equal(entry.p[3] == FLAG_UNINFORMED, entry.p[1] != MARK);
 	for (uint32_t place = A; place <= LAST; place++)
 		services += entry_of(place)->is_kept;
 	assert_int_equal(services, count);
