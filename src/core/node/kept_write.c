@@ -9,8 +9,6 @@
 #include "core/services/manifest.h"
 #include "core/trust/trust.h"
 
-enum { STOP_CHECKS_MAX = 16384 }; /* more signatures would delay a stop by over a second */
-
 /* A time of the monotonic clock as unix seconds; 0: never. */
 static uint32_t unix_s(const struct kith_node *n, kith_us at)
 {
@@ -197,8 +195,8 @@ int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
 	const uint32_t slots = kith_slab_end(&n->peers->table), tombs = slots + n->tombs->count;
 	const uint32_t all = tombs + n->words->count;
 
-	if (n->leave->is_done && n->catalogue->count <= STOP_CHECKS_MAX)
-		kith_manifest_check(n, STOP_CHECKS_MAX);
+	if (n->leave->is_done) /* nobody waits for answers any more, and the next start may be alone */
+		kith_manifest_check(n, UINT32_MAX);
 	if (k->was_checking && !n->catalogue->is_checking)
 		k->at = 0;
 	k->was_checking = n->catalogue->is_checking;
