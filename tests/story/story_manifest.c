@@ -2,6 +2,7 @@
 /* A new host checks one signature for the services of each owner, and the others later. */
 #include "story/story.h"
 
+#include "core/node/node.h"
 #include "sim/world/cpu.h"
 #include "sim/world/offers.h"
 
@@ -55,7 +56,7 @@ static struct cluster *large_catalogue(uint64_t seed)
 		(void)join(c, host, SEED);
 	for (uint32_t i = 0; i < ALL; i++)
 		offer(c, i / EACH, i % EACH, PORT);
-	cluster_run(c, 10 * S);
+	cluster_run(c, 15 * S);
 	cpu_assign(cpu_budget_new(c, 500), NEWCOMER);
 	return c;
 }
@@ -69,6 +70,30 @@ static void a_new_host_checks_few_signatures(void **)
 	cluster_run(c, 5 * S);
 	assert_in_range(join(c, NEWCOMER, SEED), 1, EACH - 1);
 	assert_int_equal(stats_of(c, NEWCOMER).service_records, stats_of(c, SEED).service_records);
+	cluster_free(&c);
+}
+
+static void a_deployment_gets_one_manifest_at_its_end(void **)
+{
+	struct cluster *c = large_catalogue(16950);
+	const uint64_t before = stats_of(c, 1).signatures_made;
+	uint32_t manifests = 0;
+
+	for (uint32_t i = 0; i < EACH; i++)
+		offer(c, 1, i, PORT + 1);
+	cluster_run(c, 60 * S);
+	assert_int_equal(stats_of(c, 1).signatures_made - before, EACH + 1);
+	const struct kith_node *n = cluster_node(c, 1);
+	const struct kith_service_entries *os = kith_catalogue_of(n, n->own->peer);
+
+	for (uint32_t i = 0; i < os->count; i++) {
+		const struct kith_service_record *s = os->table[i].record;
+
+		manifests += kith_service_manifest((struct kith_bytes){s->fact.raw.p + s->body_at,
+								       s->body_len}) != NULL;
+	}
+	assert_in_range(manifests, 1, 17);
+	assert_in_range(join(c, NEWCOMER, SEED), 1, EACH - 1);
 	cluster_free(&c);
 }
 
@@ -121,6 +146,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_host_checks_few_signatures),
+		cmocka_unit_test(a_deployment_gets_one_manifest_at_its_end),
 		cmocka_unit_test(a_new_host_checks_the_rest_when_it_is_ready),
 		cmocka_unit_test(a_snapshot_without_all_services_makes_no_start_ready),
 		cmocka_unit_test(a_stop_checks_and_stores_all),

@@ -98,7 +98,7 @@ static struct kith_service_pending *next_due(struct kith_node *n, bool is_last_c
 static bool publish(struct kith_node *n, struct kith_bytes body, enum kith_lane lane)
 {
 	uint8_t longer[KITH_PARTS_BODY];
-	const bool is_last = kith_own_offers_queued(n, NULL) <= 1;
+	const bool is_last = n->offers->may_add_manifest && kith_own_offers_queued(n, NULL) <= 1;
 	struct kith_fact *record =
 		kith_own_service(n, n->offers->seq + 1, is_last ? kith_manifest_append(n, body, longer) : body);
 	struct kith_service_entry *entry;
@@ -106,6 +106,7 @@ static bool publish(struct kith_node *n, struct kith_bytes body, enum kith_lane 
 	if (record == NULL)
 		return false;
 	n->offers->seq++; /* used, whatever becomes of it */
+	n->offers->owes_manifest = !is_last;
 	entry = kith_catalogue_add(n, n->own->peer, kith_service_record_of(record));
 	if (entry != NULL) {
 		kith_gossip_put(n, &entry->rumor, record, lane);
@@ -205,6 +206,26 @@ static bool sign(struct kith_node *n, struct kith_service_pending *o)
 	return true;
 }
 
+/* A deployment changes one service after the other, and a manifest in each record would cost a tenth
+ * more bytes. So it gets none, and one unchanged service is signed again when it is over. */
+static void plan_manifest(struct kith_node *n)
+{
+	enum { CALM_BURST = 16 };
+	struct kith_local_services *os = n->offers;
+	const bool is_calm = kith_bucket_has(&os->all, n->now, KITH_SERVICE_RATE, CALM_BURST);
+	const uint32_t queued = kith_own_offers_queued(n, NULL);
+
+	os->may_add_manifest = is_calm || queued > 1;
+	if (!os->owes_manifest || !is_calm || queued > 0)
+		return;
+	os->owes_manifest = false;
+	for (uint32_t i = 0; i < os->count; i++)
+		if ((os->table[i].body[KITH_SERVICE_KEY] & KITH_SERVICE_PART) == 0) {
+			become_due(n, &os->table[i]);
+			return;
+		}
+}
+
 /* Nothing was signed under this epoch yet. */
 static void begin_epoch(struct kith_node *n)
 {
@@ -226,7 +247,7 @@ static void begin_epoch(struct kith_node *n)
 static kith_us retry_at(const struct kith_node *n)
 {
 	const kith_us next_token_at = kith_us_add(n->now, KITH_SECOND / KITH_SERVICE_RATE);
-	kith_us wait_us = KITH_NEVER;
+	kith_us wait_us = n->offers->owes_manifest ? 10 * KITH_SECOND : KITH_NEVER;
 
 	for (uint32_t i = 0; i < n->offers->count; i++) {
 		if (n->offers->table[i].is_urgent)
@@ -248,6 +269,8 @@ static void sign_due(struct kith_node *n, bool is_last_chance)
 		return; /* nothing is signed under an epoch that others have not heard of from us */
 	if (n->offers->epoch != n->own->epoch)
 		begin_epoch(n);
+	if (!is_last_chance)
+		plan_manifest(n);
 	is_news = !is_last_chance && sign_inventory(n);
 	while ((o = next_due(n, is_last_chance)) != NULL && sign(n, o)) {
 		is_news = true;

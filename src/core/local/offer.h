@@ -54,6 +54,7 @@ struct kith_local_services {
 	struct kith_bucket all;
 	struct kith_bucket trickle; /* lets one other change a second pass while `all` is overdrawn */
 	struct kith_timer timer;
+	bool may_add_manifest, owes_manifest; /* see core/services/manifest.h */
 };
 
 [[nodiscard]] bool kith_own_offers_init(struct kith_node *n);
