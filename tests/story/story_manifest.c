@@ -73,6 +73,16 @@ static void a_new_host_checks_few_signatures(void **)
 	cluster_free(&c);
 }
 
+static void a_manifest_outlasts_the_deletion_that_had_it(void **)
+{
+	struct cluster *c = large_catalogue(16960);
+
+	offer(c, 2, 7, 0);
+	cluster_run(c, KITH_SERVICE_BURIED + 60 * S);
+	assert_in_range(join(c, NEWCOMER, SEED), 1, EACH - 1);
+	cluster_free(&c);
+}
+
 static void a_deployment_gets_one_manifest_at_its_end(void **)
 {
 	struct cluster *c = large_catalogue(16950);
@@ -146,6 +156,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_host_checks_few_signatures),
+		cmocka_unit_test(a_manifest_outlasts_the_deletion_that_had_it),
 		cmocka_unit_test(a_deployment_gets_one_manifest_at_its_end),
 		cmocka_unit_test(a_new_host_checks_the_rest_when_it_is_ready),
 		cmocka_unit_test(a_snapshot_without_all_services_makes_no_start_ready),

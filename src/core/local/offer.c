@@ -179,6 +179,7 @@ static bool sign_inventory(struct kith_node *n)
 		os->owed_pages &= ~(1u << page);
 		is_news = true;
 	}
+	os->owes_manifest |= os->deletions > 0 && os->count > 2; /* one in a deletion expires with it */
 	os->deletions = os->owed_pages = 0;
 	return is_news;
 }

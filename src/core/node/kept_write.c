@@ -195,12 +195,12 @@ int kith_node_keep(struct kith_node *n, struct kith_bytes *entry)
 	const uint32_t slots = kith_slab_end(&n->peers->table), tombs = slots + n->tombs->count;
 	const uint32_t all = tombs + n->words->count;
 
+	k->lacks_services |= n->catalogue->is_checking;
 	if (n->leave->is_done) /* nobody waits for answers any more, and the next start may be alone */
 		kith_manifest_check(n, UINT32_MAX);
 	if (k->was_checking && !n->catalogue->is_checking)
 		k->at = 0;
 	k->was_checking = n->catalogue->is_checking;
-	k->lacks_services |= k->was_checking;
 	for (; k->at < slots; k->at++) {
 		struct kith_peer *p = kith_peer_at(n, k->at);
 		struct kith_service_entry *o;
