@@ -127,7 +127,8 @@ static void offer_common(struct member *m)
 		def.port += oddity == 2;
 		for (uint8_t tag = 0; tag < 8; tag++)
 			if ((tag_bits >> tag & 1) != 0)
-				memcpy(tags + 1 + 3 * (tags[0]++ & 15), (uint8_t[]){0xa2, 't', '0' + tag}, 3);
+				memcpy(tags + 1 + 3 * (tags[0]++ & 15),
+				       (uint8_t[]){0xa2, 't', '0' + tag}, 3);
 		def.tags = (struct kith_bytes){tags, 1 + 3 * (tags[0] & 15u)};
 	}
 	need(kith_node_service_put(m->node, kith_clock_now(), &def) == 0, "a service");

@@ -99,8 +99,8 @@ static bool publish(struct kith_node *n, struct kith_bytes body, enum kith_lane 
 {
 	uint8_t longer[KITH_PARTS_BODY];
 	const bool is_last = n->offers->may_add_manifest && kith_own_offers_queued(n, NULL) <= 1;
-	struct kith_fact *record =
-		kith_own_service(n, n->offers->seq + 1, is_last ? kith_manifest_append(n, body, longer) : body);
+	const struct kith_bytes whole = is_last ? kith_manifest_append(n, body, longer) : body;
+	struct kith_fact *record = kith_own_service(n, n->offers->seq + 1, whole);
 	struct kith_service_entry *entry;
 
 	if (record == NULL)

@@ -143,7 +143,8 @@ void kith_catalogue_judge(struct kith_node *n, struct kith_peer *owner);
  * held failed (`was_up` is false) or says now that it has left. */
 void kith_catalogue_follow(struct kith_node *n, struct kith_peer *owner, bool was_up);
 /* Removes the entry without a word of its owner. */
-void kith_catalogue_remove(struct kith_node *n, const struct kith_peer *owner, struct kith_service_entry *o);
+void kith_catalogue_remove(struct kith_node *n, const struct kith_peer *owner,
+			   struct kith_service_entry *o);
 /* The peer is forgotten, and its slot is given back. This causes no event. */
 void kith_catalogue_forget(struct kith_node *n, struct kith_peer *owner);
 /* Asserts that all is what it should be. */

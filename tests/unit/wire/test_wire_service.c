@@ -172,7 +172,8 @@ static void texts_are_walked_in_short_and_long_forms(void **)
 
 	for (int i = 0; i < 4; i++) {
 		assert_int_equal(kith_texts_next(texts, &at, &text), 1);
-		assert_true(same(text, (struct kith_bytes){(const uint8_t *)expected[i], strlen(expected[i])}));
+		assert_int_equal(text.len, strlen(expected[i]));
+		assert_memory_equal(text.p, expected[i], text.len);
 	}
 	assert_int_equal(kith_texts_next(texts, &at, &text), 0);
 }
