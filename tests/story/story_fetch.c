@@ -50,7 +50,7 @@ static struct cluster *two_sites(const char *newcomer_zone)
 		snprintf(name, sizeof(name), "s%u", i);
 		assert_int_equal(cluster_offer(c, OWNER + i % OWNERS, name, 80, TAG_BYTES), 0);
 	}
-	cluster_run(c, 40 * S);
+	cluster_run(c, 45 * S); /* outlasts the manifests; a change as a join begins costs a copy */
 	c->net.links[LINK].shape.bytes_per_s = THIN_BYTES_PER_S;
 	return c;
 }
