@@ -2,6 +2,7 @@
 #include "sim/command.h"
 
 #include "sim/clear.h"
+#include "sim/scenario/reference.h"
 #include "sim/world/cluster.h"
 
 #include <malloc.h>
@@ -56,7 +57,8 @@ static void print_help(FILE *f)
 		"\n");
 	for (c = sim_commands; c->name != NULL; c++)
 		print_command(f, c);
-	fprintf(f, "\nExit codes: 0 passed, 1 failed, 2 usage error, 71 out of memory or disk space.\n");
+	fprintf(f, "\n'kith-sim help statements' lists the statements of a scenario.\n");
+	fprintf(f, "Exit codes: 0 passed, 1 failed, 2 usage error, 71 out of memory or disk space.\n");
 }
 
 static bool is_help(const char *word)
@@ -94,6 +96,10 @@ int sim_main(int argc, char **argv)
 	if (argc == 3 && (is_help(argv[1]) || strcmp(argv[2], "--help") == 0) &&
 	    (c = find(argv[is_help(argv[1]) ? 2 : 1])) != NULL) {
 		print_command(stdout, c);
+		return SIM_HELD;
+	}
+	if (argc == 3 && is_help(argv[1]) && strcmp(argv[2], "statements") == 0) {
+		scenario_print_reference(stdout);
 		return SIM_HELD;
 	}
 	if (argc == 2 && is_help(argv[1])) {

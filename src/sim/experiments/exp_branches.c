@@ -6,6 +6,9 @@
  *
  * All hosts start at once. After a rest, a branch changes a tag, another loses power, and then a
  * third of the branches are cut off. Some hubs may restart shortly before each of those faults.
+ *
+ * hub_in_start is what a hub sends until a minute after all hosts agree. The last two columns are
+ * what it sends until all hosts know of each fault.
  */
 #include "sim/experiments/experiment.h"
 #include "sim/world/claims.h"

@@ -197,7 +197,7 @@ static bool is_way(const char *text)
 	while (w < INSIDER_WAY_COUNT && strcmp(text, insider_way_name((enum insider_way)w)) != 0)
 		w++;
 	if (w == INSIDER_WAY_COUNT && strcmp(text, "all") != 0)
-		fprintf(stderr, "kith-sim: --way %s: unknown attack; see insider in kith-scenario(5)\n",
+		fprintf(stderr, "kith-sim: --way %s: unknown attack; see kith-sim help statements\n",
 			text);
 	return w < INSIDER_WAY_COUNT || strcmp(text, "all") == 0;
 }

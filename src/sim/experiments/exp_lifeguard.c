@@ -10,6 +10,7 @@
  *	interval   they block for D, go on for I, and so on, all at once: how often a host that never
  *	           blocked was held failed (a false positive), and how often at such a host (a healthy one)
  *
+ * "no refusal" treats a refused connection as silence; "neither" also lacks the express rounds.
  * A run is one cluster, joined and settled; the figures of a configuration are of all its runs.
  */
 #include "sim/world/baseline.h"

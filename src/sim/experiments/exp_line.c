@@ -4,6 +4,10 @@
  *
  * Each branch is behind a NAT of its own, 30 ms from the hubs and the servers, and uses a service
  * of each server. Every figure comes from a new cluster that has come to rest.
+ *
+ * The bytes are IP packets in both directions, scaled to 30 days. The delays are measured at the
+ * first loss of the list, and end when the hubs know of a death, the branch's answers omit a
+ * server, the branch reports its lost line, or an event of a hub reaches the branch.
  */
 #include "sim/experiments/experiment.h"
 #include "sim/world/answers.h"

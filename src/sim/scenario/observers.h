@@ -3,7 +3,8 @@
  * sim/scenario/observers.h: chooses the hosts whose views an assertion reads.
  *
  * A claim about all observers would hold if there were none, so such an assertion fails the run.
- * kith-scenario(5), Time and assertions, has the rules.
+ * kith-scenario(5), Time and assertions, has the default. If that leaves no host, as in `wait all
+ * alive`, the subjects observe each other, and the host of a cluster of one observes itself.
  */
 #ifndef KITH_SIM_OBSERVERS_H
 #define KITH_SIM_OBSERVERS_H

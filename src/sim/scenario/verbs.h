@@ -2,7 +2,7 @@
 /*
  * sim/scenario/verbs.h: the one table of what a scenario may say. The reader takes from it what may
  * follow a verb, the run what it does, the manual's check its name. To add a verb: a function and a row
- * in verbs.c, its entry in man/kith-scenario.5.
+ * in verbs.c, its entry in man/kith-scenario.5, and any details in reference.c.
  */
 #ifndef KITH_SIM_VERBS_H
 #define KITH_SIM_VERBS_H

@@ -6,7 +6,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* Costs of kithd, with the kernel's share; kith-sim(1), Overload, tells their origin. */
+/* Costs of kithd, with the kernel's share. Those of cryptography come from timing libsodium, and
+ * the others are estimated from real daemons. */
 enum {
 	START_NS = 4000000,
 	TURN_NS = 50000,
