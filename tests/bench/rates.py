@@ -4,7 +4,7 @@
 
 Twenty daemons run on loopback in a network namespace, with 500 service instances each and ten
 instances per name. An echo server shows the most that dnsperf and wrk can get on this machine.
-kith-experiments(7) describes the method. consul, dnsperf and wrk come from the PATH.
+tests/bench/RESULTS.md describes the method. consul, dnsperf and wrk come from the PATH.
 """
 
 import argparse

@@ -7,7 +7,7 @@ Each run has a fresh cluster. The rows are in three groups:
            10 requests a second through Traefik. The row third has 90 daemons and six instances.
   link     24 daemons in two sites share 1 Mbit/s with a queue of 500 ms. Needs tc and nft.
   slow     kith chaos delays the gossip, so Consul is not measured. Runs only if --rows names it.
-kith-experiments(7) describes the method.
+tests/bench/RESULTS.md describes the method.
 consul and traefik come from the PATH; without one of them, its columns are left out.
 """
 
