@@ -7,6 +7,8 @@
  *
  * Name: 1 to 63 of [a-z0-9.-], not starting with '-' or '.'; zone: the same, or empty; roles and
  * patterns: words of visible ASCII, one blank between two. Rights bits without a meaning are kept.
+ *
+ * There is no start time, because a slow clock would reject it.
  */
 #ifndef KITH_SEAL_CERTIFICATE_H
 #define KITH_SEAL_CERTIFICATE_H

@@ -2,6 +2,8 @@
 /*
  * seal/identity.h: Ed25519 identities and the one form of signature, Sign of 4-security.md §5.2:
  * over label[16] || cluster id[16] || message.
+ *
+ * The cluster id makes a signature useless in another cluster.
  */
 #ifndef KITH_SEAL_IDENTITY_H
 #define KITH_SEAL_IDENTITY_H

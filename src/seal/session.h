@@ -4,6 +4,9 @@
  * (4-security.md §5.7). One send counter per own session over all peers; one slot of two keys and
  * a window per member. The nonce has a synthetic part, so a repeated counter (a restored snapshot)
  * does not repeat a nonce.
+ *
+ * The hash of a pair covers both ids, so a member gains nothing by advertising another's session
+ * key. The counter belongs to the session, so forgetting a peer cannot reset it.
  */
 #ifndef KITH_SEAL_SESSION_H
 #define KITH_SEAL_SESSION_H

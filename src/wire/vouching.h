@@ -6,6 +6,8 @@
  *
  *	0 key[32] | 32 flags | 33 rights | 34 hours u16 | 36 live_max u16
  *	38 len+name pattern | len+zone | len+service patterns
+ *
+ * An unknown flag is malformed, because it could be a restriction.
  */
 #ifndef KITH_WIRE_VOUCHING_H
 #define KITH_WIRE_VOUCHING_H

@@ -4,6 +4,8 @@
  *
  * A query goes to each target separately, and again until that target has answered. The pace of
  * the requests also paces the answers.
+ *
+ * The origin signs a copy for each target, so that no member can redirect a query.
  */
 #ifndef KITH_CORE_BROADCAST_OUTBOX_H
 #define KITH_CORE_BROADCAST_OUTBOX_H

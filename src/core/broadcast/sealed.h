@@ -3,7 +3,8 @@
  * core/broadcast/sealed.h: the form in which a query or an answer passes through a relay.
  *
  * A sealed envelope has the shape of an acknowledgement, so that relays of every release carry it.
- * kith-protocol(7), Sealed envelopes, has the layout.
+ * kith-protocol(7), Sealed envelopes, has the layout. A relay still learns the two ends, the seq,
+ * the timeout and the lengths.
  */
 #ifndef KITH_CORE_BROADCAST_SEALED_H
 #define KITH_CORE_BROADCAST_SEALED_H

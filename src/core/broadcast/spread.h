@@ -5,6 +5,9 @@
  * Each member forwards a delivered event once, to its ring successor and to three random members.
  * The random members make it fast; the ring reaches those that chance leaves out. All of them are
  * near; core/transport/carrier.h takes an event to the other zones.
+ *
+ * A node stores and forwards an event by the reported age alone. Against replays, the age that it
+ * shows to its host is at least that of the signed time, less one hour.
  */
 #ifndef KITH_CORE_BROADCAST_SPREAD_H
 #define KITH_CORE_BROADCAST_SPREAD_H

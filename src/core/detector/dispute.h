@@ -13,6 +13,7 @@
  * conclude of one that is well; and those by disputed members do not count, or a few that hear badly would
  * make everybody disputed. Two insiders still can (kith-protocol(7), INSIDERS). With three suspicions they
  * could not, but one host of a hundred that loses 80 % would cost the others 2.4 times as much.
+ * The damping delays a verdict by up to 7 S.
  *
  *	a newer record, while suspicions stood -> kith_dispute_refuted() -> kith_is_disputed() for a while
  */

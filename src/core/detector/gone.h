@@ -6,6 +6,10 @@
  *	`gone` -> kith_gone_on_report() -> unconfirmed, and a round at once -> reached, or failed
  *
  * A report changes no status. Its age applies only once the member is failed or left here too.
+ *
+ * The receiver ignores a report on another record than the stored one, or on a member that has
+ * answered it since its start. A member that has left only takes the age. With KITH_GONE_VERDICT,
+ * the sender counts as a witness. A false report costs one round trip.
  */
 #ifndef KITH_CORE_GONE_H
 #define KITH_CORE_GONE_H

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/detector/idle.h: idle TCP connections between ring neighbours (kith-protocol(7), Idle
- * connections).
+ * core/detector/idle.h: idle TCP connections between ring neighbours (kith-protocol(7), Probe
+ * rounds).
  *
  * A node keeps one connection to its first observer. The kernel closes it when either process dies,
  * and the other end then probes at once. The close itself is no evidence.
  * Further dials of the same process back off, so a firewall that closes idle connections costs little.
+ * The connection carries no keepalives. A node without such a connection finds the dead process
+ * with its next regular round.
  */
 #ifndef KITH_CORE_IDLE_H
 #define KITH_CORE_IDLE_H

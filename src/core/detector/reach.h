@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/detector/reach.h: probes the members that the host relies on (kith-protocol(7), Silence).
+ * core/detector/reach.h: probes the members that the host relies on.
  *
  * Such a member gets a round of KITH_ROUND_REACH at the first report of its silence, and in every
  * period of an announced restart. A failed round makes it silent (core/members/silence.h) but is
  * no evidence. A stall has no suspicion to report it, so the message `stalled` does.
+ *
+ * During a restart, a refused or accepted connection counts as an answer. A stall report goes to
+ * the ring successor and to random members. It is unsigned, so a false one costs each user one
+ * ping.
  */
 #ifndef KITH_CORE_REACH_H
 #define KITH_CORE_REACH_H

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * core/detector/schedule.h: the probe schedule that all members derive from the wall clock and the
- * ring (kith-protocol(7), Probe schedule).
+ * ring.
  *
  * A slot is one period of unix time. In it, all nodes probe at the same distance on the ring, and
  * the target's position sets the phase. Each member is thus probed at intervals of one period.
  * Wrong clocks only make that uneven.
+ *
+ * In even slots the target is the successor. In odd slots the distance takes every value in turn.
  */
 #ifndef KITH_CORE_SCHEDULE_H
 #define KITH_CORE_SCHEDULE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * core/detector/search.h: failures come together, so one that is found starts probes of other
- * members (kith-protocol(7), Probe schedule). The rounds go through core/detector/queue.h.
+ * members. The rounds go through core/detector/queue.h.
  */
 #ifndef KITH_CORE_SEARCH_H
 #define KITH_CORE_SEARCH_H

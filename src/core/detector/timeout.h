@@ -1,13 +1,22 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/detector/timeout.h: the waits of rounds and suspects (kith-protocol(7), Probe rounds,
- * Timeouts).
+ * core/detector/timeout.h: the waits of rounds and suspects. S is the timeout that
+ * kith-protocol(7), States, calls T.
  *
  * A round takes its times from the path to its target (core/members/rtt.h). A suspect then has:
  *
  *	stalled      its host accepts TCP       a grace period without suspicions, then 1.5 periods
  *	unreachable  nothing answers            S/3, at least 2 periods
  *	either, while probes are unreliable     S in place of the short timeout
+ *
+ * - A connection that closes without a handshake, as at the proxy of a dead daemon, counts as
+ *   unreachable. The grace period is bounded because a proxy may also hold such connections.
+ * - A refusal ends the grace period. So does a suspicion that reports an accepted connection,
+ *   because its signer has already waited.
+ * - Loss can hide an accepted connection, and the member then gets S without a grace period. Under
+ *   loss or overload, a stalled member can take over 15 s to fail.
+ * - The timeout runs from an evidence of 2, so that a lone suspicion does not use up the time to
+ *   refute.
  */
 #ifndef KITH_CORE_TIMEOUT_H
 #define KITH_CORE_TIMEOUT_H

@@ -10,6 +10,9 @@
  *
  * Of an authority that has an heir they wait: it vouches for the same ones, and that may come later than
  * the retirement. A host that stopped too soon would not come back.
+ *
+ * A key that only loses the right to delegate leaves no path to the keys below it. Their absent
+ * members are then merely refused, and keep running.
  */
 #ifndef KITH_CORE_EXPEL_H
 #define KITH_CORE_EXPEL_H

@@ -5,6 +5,10 @@
  * Any node takes one from its host and sends it to the owner. The owner adopts it with a new session
  * and record. Once its host has stored it, the owner's records carry its serial, and each ack from
  * the owner repairs a difference in either direction. See Renewal in kith-protocol(7).
+ *
+ * A newer certificate refutes no suspicion. The tree and fetches carry a new or renewed certificate
+ * with the record, but flooding does not. A node therefore asks the sender of a record for a newer
+ * certificate if the stored one has expired, or does not permit that record.
  */
 #ifndef KITH_CORE_RENEW_H
 #define KITH_CORE_RENEW_H

@@ -12,6 +12,9 @@
  * ours, so that both have to differ; the only other one judges alone, and is judged by us: both
  * hosts are told, since one of the two is wrong. It has to last for some seconds: who joins, or sees
  * a cluster come together, hears one clock before the others.
+ *
+ * Timers use the monotonic clock, which on Linux includes the time in suspend. The wall clock sets
+ * only expiries, with an hour of slack, and the first suspicion number of an epoch.
  */
 #ifndef KITH_CORE_CLOCKS_H
 #define KITH_CORE_CLOCKS_H

@@ -2,6 +2,9 @@
 /*
  * core/local/health.h: local health (Lifeguard §IV-A). Probe timeouts are multiplied by the score
  * + 1.
+ *
+ * The score falls with each successful round. It rises after a near round without any nack, a
+ * refutation, or a pause of this process.
  */
 #ifndef KITH_CORE_HEALTH_H
 #define KITH_CORE_HEALTH_H

@@ -8,6 +8,20 @@
  * Each path (core/members/rtt.h) has a budget, and the node has one more, whose rate is always the
  * highest. A budget has three accounts, so that neither probes nor data can starve the other.
  * Within an account, a lower priority must stop at a smaller debt.
+ *
+ * Rounds and gossip wait for the budget. Other data is dropped, and the usual repair fetches it.
+ * Under loss the data rate can fall to 16 KB/s, so bursts of events and changes spread more slowly.
+ *
+ * The bounds of the manual have these rarer exceptions:
+ * - A host learns of loss from its own probes. The 20 s until the lower ceiling count only while it
+ *   sends a datagram a second, and at 80 % loss it can need longer.
+ * - A path is judged by its last 32 answers. A loss of just over a third among many zones can
+ *   escape that, and the host may then exceed the ceiling when the loss grows.
+ * - The first probe of a member that is much farther than all measured ones can cause a late false
+ *   suspicion, and the suspect's answers can then briefly exceed the rate of the recovery.
+ * - A lost user event counts as a fault until the hosts give it up, after about 63 s.
+ * - Calm does not hold at 50 % loss in all directions. At 45 % loss with a quarter of the hosts
+ *   dead, a host can declare a live member failed until it answers again.
  */
 #ifndef KITH_CORE_BUDGET_H
 #define KITH_CORE_BUDGET_H

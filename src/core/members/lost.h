@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * core/members/lost.h: addresses of members that were forgotten without having left. They may be
- * alive behind a partition (kith-protocol(7), Lost addresses).
+ * alive behind a partition that has outlasted timing.forget-after, with no seed left to reunite the
+ * sides. The snapshot keeps the addresses, and a node dials one a minute at most. Members that were
+ * forgotten by command are omitted.
  *
  *	sweep or snapshot -> kith_lost_add() -> kith_lost_next() -> core/local/join.h dials it
  */

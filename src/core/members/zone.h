@@ -14,6 +14,10 @@
  *
  * A circle is the members that probe each other often. It forms like a group, but from four members on, so
  * that a host at a small site is watched as closely as any other.
+ *
+ * Smaller zones join the largest and not the nearest, on which nodes might disagree. A gateway is a
+ * node that often relays probes to another zone. It acts as a backup of every origin, and as a
+ * repairer.
  */
 #ifndef KITH_CORE_ZONE_H
 #define KITH_CORE_ZONE_H

@@ -4,6 +4,9 @@
  * core/node/message.h.
  *
  * Cheap checks come first. Each drop is counted by its reason, and none is answered.
+ *
+ * DATA is checked for its length, receiver tag, sender, replay window, tag and rate, in that order.
+ * The window and the rates change only after the tag is verified, so forgeries cannot use them up.
  */
 #ifndef KITH_CORE_RECEIVE_H
 #define KITH_CORE_RECEIVE_H

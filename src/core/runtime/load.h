@@ -3,7 +3,11 @@
  * core/runtime/load.h: detects that the node gets too little processor time.
  *
  * The node is overloaded while its timers keep running late. It then sheds the work that could make
- * other members late too. See kith-protocol(7), OVERLOAD.
+ * other members late too.
+ *
+ * Without that, hosts keep each other overloaded: the busiest member answers late and is suspected,
+ * and the probes of all others then make it later still. An overloaded node therefore lengthens its
+ * rounds, gossips less and delays its syncs. A lateness of Td or more is severe.
  */
 #ifndef KITH_CORE_LOAD_H
 #define KITH_CORE_LOAD_H

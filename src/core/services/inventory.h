@@ -11,6 +11,9 @@
  * Page 0 covers all keys. If they do not fit, each of the other pages covers an eighth of them.
  *
  *	0 zero[7] | 7 page u8 | 8 flags | 9 key[8] ...
+ *
+ * If over 114 keys belong on one page, which takes ids chosen for that purpose, the owner cannot
+ * sign that page. Only its last KITH_SERVICES_DELETED deletions then keep older records out.
  */
 #ifndef KITH_CORE_INVENTORY_H
 #define KITH_CORE_INVENTORY_H

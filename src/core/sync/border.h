@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * core/sync/border.h: decides when a repairer synchronises with another zone (kith-protocol(7),
- * Repairers).
+ * core/sync/border.h: decides when a repairer synchronises with another zone. The repairers are
+ * three members of each zone; core/local/partner.c chooses them without an election.
  *
  * A different digest over there usually means that news is under way, or that another repairer is
  * at work. So the node pings that member again, and synchronises once neither digest has moved.

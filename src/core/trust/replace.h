@@ -6,6 +6,9 @@
  * A scope limits what a certificate says, and this rule limits whose certificate it may be. Each
  * member names its issuer in its signed record. A node that has never seen the member therefore
  * decides as the others do, and only the member itself can move to an unrelated authority.
+ *
+ * A renewer with less than its parent's scope counts only on a node that knows the former
+ * certificate, until the member names that renewer.
  */
 #ifndef KITH_CORE_REPLACE_H
 #define KITH_CORE_REPLACE_H
