@@ -71,7 +71,11 @@ KITH_MUST_USE KITH_API int kith_node_user_event(struct kith_node *n, kith_us now
 						struct kith_broadcast *sent);
 
 /* Returns 1 and the first stored event with an index above `after`, or 0. The events of one origin
- * and epoch come in order. Events of a revoked origin are omitted. */
+ * and epoch come in order. Events of a revoked origin are omitted.
+ * The program must skip an event that has expired, or whose content.filter selects only other
+ * members. That field holds the text of `kith event --filter`, which the node does not evaluate.
+ * A new or restarted node also gets the events of the last hour, with new indexes. If an event must
+ * not take effect twice, store its origin, epoch and seq. */
 KITH_MUST_USE KITH_API int kith_node_user_event_next(const struct kith_node *n, uint64_t after,
 						     struct kith_broadcast *event);
 

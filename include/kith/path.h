@@ -39,7 +39,8 @@ struct kith_receipt {
 };
 
 /* Describes the datagram of the last kith_node_datagram(). Returns false, and writes nothing, unless
- * a member has sealed that datagram for this node and it was no replay. */
+ * a member has sealed that datagram for this node and it was no replay. Only such a datagram
+ * should change the host's choice. */
 KITH_API bool kith_node_receipt(const struct kith_node *n, struct kith_receipt *receipt);
 
 #ifdef __cplusplus

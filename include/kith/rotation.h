@@ -3,7 +3,8 @@
  * kith/rotation.h: the host's part in a rotation of the cluster key.
  *
  * The node fetches each step from its peers, and uses the keys at once. The host stores the node's
- * state, and the node then confirms the step. See Key rotation in libkith(3).
+ * state, and the node then confirms the step. The announced keys override older configured ones.
+ * See Key rotation in libkith(3).
  */
 #ifndef KITH_ROTATION_H
 #define KITH_ROTATION_H
@@ -27,6 +28,7 @@ struct kith_key_rotation {
 	bool is_unfinished;		/* the node still accepts the former key */
 };
 
+/* Reads the rotation. Whenever r->revision changes, store a snapshot, and then r->state. */
 KITH_API void kith_node_rotation(const struct kith_node *n, struct kith_key_rotation *r);
 /* Reports that a snapshot, and then the state with this number, have reached the disk. */
 KITH_API void kith_node_rotation_stored(struct kith_node *n, kith_us now, uint64_t number);

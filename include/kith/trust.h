@@ -19,11 +19,11 @@ struct kith_node;
 
 /* Rights of a certificate (kith-protocol(7), CERTIFICATE). Bits 6 and 7 are the event rate class. */
 enum kith_right {
-	KITH_RIGHT_EVENT = 1 << 0,
-	KITH_RIGHT_QUERY = 1 << 1,
-	KITH_RIGHT_SERVICE = 1 << 2,
-	KITH_RIGHT_EXTERNAL = 1 << 3,
-	KITH_RIGHT_OPERATOR = 1 << 4
+	KITH_RIGHT_EVENT = 1 << 0,    /* send user events */
+	KITH_RIGHT_QUERY = 1 << 1,    /* send queries */
+	KITH_RIGHT_SERVICE = 1 << 2,  /* register the services that match a pattern in `roles` */
+	KITH_RIGHT_EXTERNAL = 1 << 3, /* register them at addresses other than the member's */
+	KITH_RIGHT_OPERATOR = 1 << 4  /* reserved; it permits nothing */
 };
 
 /* The fields of a certificate; texts end in NUL. */
@@ -35,40 +35,41 @@ struct kith_certificate {
 	uint32_t not_after;              /* unix seconds */
 	char name[KITH_NAME_MAX + 1];
 	char zone[KITH_ZONE_MAX + 1];
-	char roles[KITH_ROLES_MAX + 1];  /* roles and service patterns */
+	char roles[KITH_ROLES_MAX + 1];  /* blank-separated roles and patterns, such as web-* or * */
 };
 
-/* Public key and member id of an identity seed. KITH_EINVAL, KITH_ECRYPTO. Either out-pointer may
- * be NULL. */
+/* Derives the Ed25519 public key and the member id from the 32 random bytes of an identity's or
+ * authority's seed. Either output may be NULL. KITH_EINVAL, KITH_ECRYPTO. */
 KITH_MUST_USE KITH_API int kith_identity_public(const uint8_t seed[KITH_KEY_LEN],
 						uint8_t public_key[KITH_KEY_LEN],
 						struct kith_mid *mid);
-/* Signs `c` (issuer is filled in) for `cluster` under the authority's seed. out_len: room in,
- * length out; KITH_CERTIFICATE_MAX always suffices. KITH_EINVAL: a field is out of its alphabet or
- * length, or there is no room. */
+/* Signs `c` for `cluster`, and fills in c->issuer. *out_len holds the size of `out` on entry, and
+ * the length on return; KITH_CERTIFICATE_MAX always suffices. KITH_EINVAL: a field has an invalid
+ * character or length, or `out` is too small. */
 KITH_MUST_USE KITH_API int kith_certificate_sign(struct kith_certificate *c,
 						 const uint8_t authority_seed[KITH_KEY_LEN],
 						 const char *cluster, uint8_t *out,
 						 size_t *out_len);
-/* Reads a certificate without judging its signature. KITH_EMALFORMED. */
+/* Parses a certificate without checking its signature. KITH_EMALFORMED. */
 KITH_MUST_USE KITH_API int kith_certificate_read(const uint8_t *bytes, size_t len,
 						 struct kith_certificate *c);
-/* Reads it and judges its signature against `authority` (a public key); expiry is the caller's to
- * judge. KITH_EMALFORMED, KITH_ECERT. */
+/* Parses a certificate, and returns KITH_ECERT unless the authority with this public key signed it
+ * for this cluster. The caller checks the expiry. KITH_EMALFORMED. */
 KITH_MUST_USE KITH_API int kith_certificate_verify(const uint8_t *bytes, size_t len,
 						   const uint8_t authority[KITH_KEY_LEN],
 						   const char *cluster, struct kith_certificate *c);
 
-/* A revocation: the authority of `authority_seed` expels the identity `target` from `cluster` for good.
- * It counts against certificates of this authority alone, and is held until `until` (unix seconds):
- * the end of the last certificate that was, or can have been, signed for it. KITH_EINVAL. */
+/* Signs a revocation, which expels the identity `target` from `cluster` forever. It counts only
+ * against certificates of this authority. Nodes store it up to `until` (unix seconds), which must
+ * outlast all certificates of that identity. KITH_EINVAL. */
 enum { KITH_REVOCATION_SIZE = 112 };
 KITH_MUST_USE KITH_API int kith_revocation_sign(const struct kith_mid *target, uint32_t until,
 						int64_t unix_ms,
 						const uint8_t authority_seed[KITH_KEY_LEN],
 						const char *cluster,
 						uint8_t out[KITH_REVOCATION_SIZE]);
-/* Whom a revocation names: a member, or an authority; its signature is not judged. KITH_EMALFORMED. */
+/* Reads the id of the revoked member or authority, without checking the signature.
+ * KITH_EMALFORMED. */
 KITH_MUST_USE KITH_API int kith_revocation_read(const uint8_t *bytes, size_t len,
 						struct kith_mid *target);
 
@@ -105,18 +106,20 @@ struct kith_vouching {
 	char services[KITH_SCOPE_SERVICES_MAX + 1]; /* patterns that cover a certificate's */
 };
 
-/* Signs it under the voucher's seed. out_len: room in, length out; KITH_VOUCHING_MAX always suffices.
- * KITH_EINVAL: a field is out of its alphabet or length, or there is no room. */
+/* Signs a delegation. *out_len is as for kith_certificate_sign(); KITH_VOUCHING_MAX always
+ * suffices. KITH_EINVAL: a field has an invalid character or length, or `out` is too small. */
 KITH_MUST_USE KITH_API int kith_vouching_sign(const struct kith_vouching *v, int64_t unix_ms,
 					      const uint8_t authority_seed[KITH_KEY_LEN],
 					      const char *cluster, uint8_t *out, size_t *out_len);
-/* Reads it without judging its signature; `by` (may be NULL): the voucher's id. KITH_EMALFORMED. */
+/* Parses a delegation without checking its signature. Unless `by` is NULL, it receives the id of
+ * the signing authority. KITH_EMALFORMED. */
 KITH_MUST_USE KITH_API int kith_vouching_read(const uint8_t *bytes, size_t len,
 					      struct kith_vouching *v, uint8_t by[16]);
 
-/* A revocation of an authority: no certificate and no word of `key` counts any more. One thing may
- * remain, that it vouched for `heir`, a key as well; NULL: nothing. Signed by itself or by one that
- * vouched for it, held until `until`. *out_len: the length. KITH_EINVAL. */
+/* Retires the authority `key`, with its own seed or that of an authority above it. Nothing that it
+ * signed counts any more, except its delegation to the key `heir`, which may be NULL. Nodes store
+ * the record up to `until` (unix seconds); UINT32_MAX means forever. *out_len receives the length.
+ * KITH_EINVAL. */
 enum { KITH_RETIREMENT_SIZE = 128 };
 KITH_MUST_USE KITH_API int kith_retirement_sign(const uint8_t key[KITH_KEY_LEN],
 						const uint8_t heir[KITH_KEY_LEN], uint32_t until,
@@ -126,9 +129,9 @@ KITH_MUST_USE KITH_API int kith_retirement_sign(const uint8_t key[KITH_KEY_LEN],
 						uint8_t out[KITH_RETIREMENT_SIZE],
 						size_t *out_len);
 
-/* Takes a vouching and tells everybody. 0 also when it is known already. KITH_EMALFORMED; KITH_ECERT: its
- * voucher may not vouch here; KITH_EAUTH: not signed by it; KITH_EEXPIRED; KITH_EFULL: there are 128
- * keys, or 16 below one with a scope; KITH_ENOMEM. */
+/* Publishes a delegation. Returns 0 also for a known one. KITH_ECERT: its signer may not delegate
+ * here. KITH_EAUTH: the signature is false. KITH_EFULL: there are 128 keys, or 16 below one with a
+ * scope. KITH_EMALFORMED, KITH_EEXPIRED, KITH_ENOMEM. */
 KITH_MUST_USE KITH_API int kith_node_vouch(struct kith_node *n, kith_us now,
 					   struct kith_bytes vouching);
 
@@ -161,6 +164,7 @@ struct kith_revoked {
 	uint8_t by[16];         /* the authority that said so */
 	uint32_t until;         /* unix seconds */
 };
+/* Walks the stored revocations: start with *cursor = 0; returns 1 and *r, or 0 at the end. */
 KITH_MUST_USE KITH_API int kith_node_revocations(const struct kith_node *n, uint32_t *cursor,
 						 struct kith_revoked *r);
 /* Returns a digest of the node's revocations and delegations; 0 if it has none. No event reports a new

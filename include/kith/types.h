@@ -44,12 +44,13 @@ struct kith_addr {
 	uint8_t zero; /* always 0: no padding byte may differ */
 };
 
-/* Member id: BLAKE2b-128 of the identity's public key (kith-protocol(7)). The ring's order. */
+/* Member id: BLAKE2b-128 of the identity's public key (kith-protocol(7)). The ring's order.
+ * Compare ids with memcmp(). */
 struct kith_mid {
 	uint8_t b[16];
 };
 
-/* Borrowed bytes. */
+/* Borrowed bytes, which do not end in NUL. */
 struct kith_bytes {
 	const uint8_t *p;
 	size_t len;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * client/fork.h: a client in the child of fork(). kith-client(3), Forking, has the rules.
+ * client/fork.h: a client in the child of fork(). The head of kith/client.h has the rules.
  *
  * A worker drops the parent's session. A child that has called setsid(), as daemon() does, keeps it
  * as c->inherited, because its open socket keeps the services listed. The child never sends on that
