@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Accepts an event whose filter is empty or exactly this member's name. It skips all other filters,
+ * even a pattern or a tag that would select this member. The cursor `after` starts at 0. */
 static void read_events(const struct kith_node *node, uint64_t *after)
 {
 	struct kith_broadcast e;

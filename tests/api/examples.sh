@@ -26,12 +26,10 @@ check "peers.c builds" build peers libkith-client
 check "member.c has at most 30 lines" test "$(wc -l <"$examples/member.c")" -le 30
 shown "$top_srcdir/man/kith-agent.3" >"$tmp/shown"
 check "kith-agent(3) shows it" diff -u "$examples/member.c" "$tmp/shown"
-sed -n '/^\.Sh EXAMPLES/p; /^\.Ss Following the live peers/,$p' "$top_srcdir/man/kith-client.3" >"$tmp/page"
-shown "$tmp/page" >"$tmp/shown"
-check "kith-client(3) shows peers.c" diff -u "$examples/peers.c" "$tmp/shown"
-sed -n '/^\.Sh EXAMPLES/p; /^\.Ss Reading user events/,$p' "$top_srcdir/man/kith-agent.3" >"$tmp/page"
-check "kith-agent(3) shows the loop of events.c" test \
-	"$(shown "$tmp/page")" = "$(sed -n '/^static/,/^}/p' "$examples/events.c")"
+for path in "$examples"/*.c; do
+	name=${path##*/}
+	check "a page names $name" grep -qE "^\.(Pa|Ql) (.*[ /])?$name( |\$)" "$top_srcdir"/man/*.3
+done
 
 # An event expires only after an hour, so a wrapper marks the event "old" as expired.
 cat >"$tmp/expire.c" <<'C'

@@ -16,8 +16,8 @@ EXTRA_DIST += %D%/embedded.c
 quick_scripts += %D%/examples.sh
 ci_scripts += %D%/installed.sh %D%/pair.sh
 
-EXTRA_DIST += %D%/app.c %D%/calls.c %D%/failover.c %D%/follow.c %D%/living.c %D%/outcomes.c %D%/pair.c
-EXTRA_DIST += contrib/examples/events.c \
+EXTRA_DIST += %D%/app.c %D%/calls.c %D%/failover.c %D%/follow.c %D%/living.c %D%/outcomes.c
+EXTRA_DIST += contrib/examples/events.c contrib/examples/pair.c \
 	contrib/examples/member.c contrib/examples/peers.c contrib/examples/service.c
 EXTRA_DIST += %D%/registrant.c
 

@@ -90,6 +90,7 @@ int main(void)
 	kith_node_free(&node[1]);
 	printf("%u alive, %u rounds, %u replays refused\n", view.alive, (unsigned)after.rounds,
 	       (unsigned)(after.drops.replay - before.drops.replay));
-	return view.alive == 2 && after.rounds > 5 && after.rounds_failed == 0 &&
-	       after.drops.replay == before.drops.replay + 1 ? 0 : 1;
+	if (view.alive != 2 || after.rounds <= 5 || after.rounds_failed != 0)
+		return 1;
+	return after.drops.replay == before.drops.replay + 1 ? 0 : 1;
 }
