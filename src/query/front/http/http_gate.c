@@ -114,6 +114,7 @@ enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const s
 		return KITH_HTTP_FOREIGN;
 	if (a->from == KITH_HTTP_UNIX && sender == PROGRAM)
 		return KITH_HTTP_CHANGE;
+	/* The Host cannot confirm a page's origin, because a proxy may have replaced it. */
 	if (a->from == KITH_HTTP_LOOPBACK && sender != UNKNOWN_PAGE)
 		return own->is_loopback_trusted ? KITH_HTTP_TRUSTED : KITH_HTTP_LOOK;
 	return a->from == KITH_HTTP_LOCAL ? KITH_HTTP_READ : KITH_HTTP_BROWSE;
