@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: ISC
 
 // follow NAME PORT OTHER registers the service NAME, and prints the instances of OTHER.
+// It needs Go 1.16 or later.
 package main
 
 import (
