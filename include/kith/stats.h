@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * kith/stats.h: every counter of a node, as one table. The structure, `kith stats`, the manual
- * and the metrics are made from it; a counter that is not here does not exist.
+ * kith/stats.h: every counter of a node, as one table. The structure, `kith stats` and the
+ * metrics with their HELP lines are made from it; a counter that is not here does not exist.
  */
 #ifndef KITH_STATS_H
 #define KITH_STATS_H
@@ -33,7 +33,8 @@
 	X(record_signature, "record with a bad signature; counted against its sender") \
 	X(record_right, "a service that its owner's certificate does not allow") \
 	X(services_full, "service record over the limit: 512 per member, 131,072 in all") \
-	X(revocations_full, "revocation or delegation over its authority's quota; replace the authority") \
+	X(revocations_full, "revocation or delegation over its authority's quota; " \
+			    "replace the authority, or retire unused ones") \
 	X(ticket_full, "new host with a ticket that is at its member limit") \
 	X(table_full, "a table is full") \
 	X(stream_handshake, "a TCP connection whose handshake failed") \
@@ -87,7 +88,7 @@
 	X(syncs, "synchronisations completed") \
 	X(streams_opened, "TCP connections opened") \
 	X(streams_accepted, "TCP connections accepted") \
-	NOW(streams, "TCP connections now") \
+	NOW(streams, "TCP connections now, usually 2 at rest") \
 	X(duplicate_identity, "newer records of this node received; another process may use its identity") \
 	X(out_dropped, "outgoing datagrams dropped because the program did not collect them")
 #define KITH_STATS(X) KITH_STATS_BY_KIND(X, X)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * daemon/dev_ports.h: the ports of a member of --dev. Each is a free port of 127.0.0.1. A member with
- * a state directory stores them, because the other members know it by its port.
+ * a state directory stores them, because the other members know it by its port. If every member
+ * has had to move to another port, `kith join ADDRESS` brings them together again.
  */
 #ifndef KITH_DAEMON_DEV_PORTS_H
 #define KITH_DAEMON_DEV_PORTS_H

@@ -146,7 +146,8 @@ static void on_end_signal(struct ev_loop *, ev_signal *signal, int)
 		end(d); /* the second one: at once */
 }
 
-/* kithd goes on, because applications may need its answers while they stop. */
+/* kithd goes on, because applications may need its answers while they stop. Each service costs one
+ * record, so a host that changed hundreds of them in its last minute withdraws only some. */
 static void on_shutdown(struct ev_loop *loop, ev_signal *signal, int events)
 {
 	struct kith_daemon *d = signal->data;

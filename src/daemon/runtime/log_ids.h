@@ -57,7 +57,7 @@
 	X(SERVICE_IGNORED, "service.ignored", WARN, \
 	  "a registration has fields that kith does not support; see kith-consul(7)") \
 	X(SERVICE_REFUSED, "service.refused", WARN, \
-	  "a registered service could not be restored after a restart") \
+	  "a registered service could not be restored after a restart; register it again") \
 	X(SERVICE_WITHHELD, "service.withheld", WARN, "a local service cannot be published now") \
 	X(SERVICE_RESUMED, "service.resumed", INFO, "a withheld service is published") \
 	X(FAMILY_OMITTED, "family.omitted", INFO, "answers omit an address that this host cannot reach") \
@@ -72,7 +72,7 @@
 	  "kith-check, which runs the HTTP checks, exited or cannot start") \
 	X(CHECK_UNHEALTHY, "check.unhealthy", WARN, "a check of the whole host fails or warns") \
 	X(CHECK_SKIPPED, "check.skipped", WARN, "a health check could not run; it keeps its state") \
-	X(NODE_STARTED, "node.started", INFO, "this host signed its record with a new epoch") \
+	X(NODE_STARTED, "node.started", INFO, "this host signed its first record since the start") \
 	X(NODE_ISOLATED, "node.isolated", WARN, "many members or all hubs failed; this host may be cut off") \
 	X(NODE_REJOINED, "node.rejoined", INFO, "no longer isolated") \
 	X(NODE_DUPLICATE, "node.duplicate", ERROR, \
@@ -91,7 +91,8 @@
 	X(CERTIFICATE_ENDS, "certificate.ends", WARN, \
 	  "this host's certificate expires soon or has expired") \
 	X(CERTIFICATE_WAITING, "certificate.waiting", ERROR, \
-	  "the certificate has expired, or the unsynchronised clock is wrong; kithd waits") \
+	  "the certificate has expired, or the unsynchronised clock is wrong; kithd waits until " \
+	  "you correct the clock or install a new certificate") \
 	X(CERTIFICATE_RENEWED, "certificate.renewed", INFO, "this host's certificate was renewed") \
 	X(CERTIFICATE_UNKEPT, "certificate.unkept", ERROR, \
 	  "cannot save the renewed certificate; the next start will use the old one") \

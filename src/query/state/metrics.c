@@ -41,28 +41,14 @@
 	X(joined_by_ticket, "1 if a ticket or a pool signed the certificate of this host", \
 	  kith_signer_is_known_ticket(m->s->host.node, m->state.self.issuer)) \
 	X(may_sleep, "1 if node.absence of this host is sleep", kith_member_may_sleep(&m->state.self)) \
-	X(renewals_overdue, "live members whose renewal is late or not stored", m->state.expiries.overdue) \
+	X(renewals_overdue, "live members that have not stored a renewal, or that have only a " \
+	  "quarter of their lifetime left in a cluster that has or had a renewer", \
+	  m->state.expiries.overdue) \
 	X(members_expired, "running members dropped in the last hour for an expired certificate", \
 	  m->state.expiries.dropped) \
 	X(service_records_queued, "changes of local services that wait for the rate limit", \
 	  kith_node_services_queued(m->s->host.node, NULL)) \
 	X(drained, "1 while this host is drained: answers omit its services", is_drained(m))
-
-/* One value for each of some labels, written by the function of its name. Columns: name, meaning. */
-#define METRICS_LABELLED(X) \
-	X(build_info, "versions; always 1") \
-	X(node_info, "name, zone and cluster of this host; always 1") \
-	X(problems, "the problems that kith status lists, by code and severity") \
-	X(members, "members by state, this host included") \
-	X(members_absent, "failed members by the reason of their absence; failed and overdue are faults") \
-	X(services, "services of the whole cluster by state, as seen from here") \
-	X(branch_instances, "on a hub: drained, critical and warning instances that it cannot reach") \
-	X(branch_crashes, "on a hub: hosts that it cannot reach where the program of a service crashed") \
-	X(next_expiry_timestamp_seconds, "the earliest expiry in the cluster, by kind") \
-	X(expiry_near, "1 if an expiry of this kind is near enough to need action") \
-	X(breakers_open, "open circuit breakers of each service that applications report on") \
-	X(service_tagged, "1 if the local service has the tag that one of its checks sets, else 0") \
-	X(service_up, "1 if the local service is usable, 0 if it is drained, critical or ejected")
 
 /* Of a service the first that holds is told: its host does not take part, it is in maintenance or
  * critical, answers omit it as doubtful, or its health. */
@@ -232,15 +218,28 @@ static void tallies(struct scrape *m)
 		const char *name, *sample, *type, *label, *help;
 	} kinds[] = {
 		[KITH_TALLY_ROUNDS] = {"kith_rounds_by_cause", "kith_rounds_by_cause_total", "counter",
-				       "cause", "probe rounds started, by cause"},
+				       "cause", "probe rounds started, by cause; "
+				       "src/core/detector/README.md lists the causes"},
 		[KITH_TALLY_BYTES] = {"kith_budget_spent_bytes", "kith_budget_spent_bytes_total", "counter",
-				      "account", "bytes sent, with IP headers, by account of the budget"},
+				      "account",
+				      "bytes sent, with IP headers, by account of the budget: "
+				      "probe, relay, data, or vital for those that never wait"},
 		[KITH_TALLY_DEFERRED] = {"kith_budget_deferred", "kith_budget_deferred_total", "counter",
 					 "account", "times that the budget held something back, by account"},
 		[KITH_TALLY_BUDGET] = {"kith_budget_bytes_per_second", "kith_budget_bytes_per_second",
-				       "gauge", "zone", "the rate that may be sent to each zone now"},
+				       "gauge", "zone",
+				       "the rate that may be sent to each zone now, from "
+				       "3,500 to 2,096,000; a low rate means late or lost answers"},
 		[KITH_TALLY_LIMITED] = {"kith_protocol_limited", "kith_protocol_limited_total", "counter",
-					"limit", "times that a limit of the protocol refused something"},
+					"limit",
+					"times that a limit of the protocol refused something, "
+					"which only explains a delay; the limits concern one "
+					"member's traffic (member_rate), stall reports "
+					"(stall_rate, stall_relays), hints to probe (hints), "
+					"synchronisations (syncs, read_ahead), gossip (tree, "
+					"lazy_gossip), news for other zones (crossing), lost "
+					"addresses (lost), and events and queries (event_rate, "
+					"sender)"},
 	};
 	struct kith_tally t;
 	int kind = -1;
@@ -265,7 +264,9 @@ static void counters(struct scrape *m)
 	KITH_STATS_BY_KIND(TOTAL, NOW)
 #undef TOTAL
 #undef NOW
-	head(m, "kith_drops", "counter", "packets and records dropped, by reason");
+#define X(name, help) " " #name ": " help "."
+	head(m, "kith_drops", "counter", "packets and records dropped, by reason." KITH_DROPS(X));
+#undef X
 #define X(name, help) drop(m, #name, stats.drops.name);
 	KITH_DROPS(X)
 #undef X
@@ -572,7 +573,7 @@ void kith_metrics_write(struct kith_app *s, struct kith_rpc_time t, enum kith_me
 #define X(name, help) \
 	head(m, "kith_" #name, "gauge", help); \
 	name(m, "kith_" #name);
-	METRICS_LABELLED(X)
+	KITH_METRICS_LABELLED(X)
 #undef X
 #define X(name, help, value) single(m, "kith_" #name, help, value);
 	METRICS(X)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Warns before the grace period of a former cluster key ends. A member cannot see which key a
- * ticket or a pool's file holds, so it goes by the date of the delegation.
+ * ticket or a pool's file holds, so it goes by the date of the delegation. It cannot warn of a
+ * delegate's file, or of an unused ticket that was made offline.
  */
 #include "query/state/problems.h"
 
