@@ -215,7 +215,7 @@ static inline void withdraw_own(void)
 /* Adds instances on further ports of the last host, from 9000 on. */
 static inline void add_ports(uint32_t count)
 {
-	static char ids[FAKE_SERVICES][8];
+	static char ids[FAKE_SERVICES][12];
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct kith_service *s;
