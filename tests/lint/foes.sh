@@ -80,7 +80,7 @@ objects() {
 
 check "each promise has a row, a test and a planted fault" all_proven "$page" "$faults" "$tables"
 check "a promise without a row is found" objects 'no row for .*: Fly' 's/^\.It Cannot/&\nFly./'
-check "a row without a promise is found" objects 'does not promise' '/^Join\.$/d'
+check "a row without a promise is found" objects 'does not promise' '/^Join, /d'
 check "a row without a fault is found" objects 'no planted fault' '/^guard scope /d'
 check "a row without a test is found" objects 'not one test' 's/| scope | .*/| scope | |/'
 check "a fault without a row is found" objects 'no row for the planted' '/| scope-zone |/d'
