@@ -75,13 +75,17 @@ rm -f "$sock"
 both 3 daemon_down "no such socket" status
 check "the cure is told" sh -c "'$kith' --socket '$sock' 2>&1 | grep -q 'systemctl start kithd'"
 mkdir "$tmp/desk"
-tunnel_hints() (
+# hints TEXT: counts the lines of the error that have the text.
+hints() (
 	program=$(realpath "$kith")
-	cd "$tmp/desk" && "$program" --socket "$sock" status 2>&1 | grep -c -e '--via root@'
+	cd "$tmp/desk" && "$program" --socket "$sock" status 2>&1 | grep -c -e "$1"
 )
-check "without an authority file, no tunnel is advised" test "$(tunnel_hints)" = 0
+# tests/lab/case_user.py checks the same for the default socket of a host without an identity.
+check "a workstation's error mentions --via" test "$(hints '--via root@')" = 1
+check "without an authority file, no cluster is presumed" test "$(hints 'any member')" = 0
 : >"$tmp/desk/prod.authority"
-check "beside one, it is" test "$(tunnel_hints)" = 1
+check "beside one, any member will do" test "$(hints 'any member')" = 1
+check "and the error mentions --via too" test "$(hints '--via root@')" = 1
 
 # Somebody who is not a kithd: closes, never speaks msgpack, claims four billion items, says
 # yes to another request.
