@@ -80,8 +80,9 @@ const struct kith_verb kith_verb_chaos = {
 	.name = "chaos",
 	.args = "loss [PERCENT] | delay [DUR] | cut | off",
 	.synopsis = "rehearse a network fault on this host's gossip",
-	.help = "Drops (default 20%), delays (default 200ms) or cuts this host's gossip over\n"
-		"UDP and TCP, in both directions. The other members react as to a real fault.\n"
+	.help = "Drops (default 20%), delays (default 200ms, at most 10s) or cuts this host's\n"
+		"gossip over UDP and TCP, in both directions. The other members react as to a\n"
+		"real fault.\n"
 		"The fault ends by itself. It needs chaos.allow = yes in kith.conf.",
 	.flags = flags,
 	.operands_min = 1,

@@ -172,7 +172,10 @@ const struct kith_verb kith_verb_check = {
 	.help = "Lists this host's health checks with the first line of their last output;\n"
 		"--json has the full output. ID selects a service or a check. With pass, warn or\n"
 		"fail, reports the result of a ttl check: call it from a timer or from the\n"
-		"service itself.",
+		"service itself.\n"
+		"SINCE is the time in this state. --plain prints state, service, kind, age and\n"
+		"output, and with -v also id and target. A reported result is on disk when the\n"
+		"command returns.",
 	.example = "backup fail --note 'the disk is full'",
 	.flags = kith_check_flags,
 	.operands_max = 2,

@@ -349,7 +349,9 @@ const struct kith_verb kith_verb_config = {
 	.name = "config",
 	.args = "check|show [KEY]",
 	.synopsis = "validate or print the effective configuration",
-	.help = "check reports the errors of the configuration, and show prints its settings.",
+	.help = "check reports the errors of the configuration, and show prints its settings.\n"
+		"The defaults of --config and --state are those of the running kithd, unless you\n"
+		"give --state.",
 	.subcommands = subcommands,
 	.flags = kith_config_flags,
 	.operands_min = 1,

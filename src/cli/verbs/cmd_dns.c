@@ -116,7 +116,26 @@ const struct kith_verb kith_verb_dns = {
 	.help = "Looks up NAME; see kith-dns(7). The domain is optional: web.service. TYPE is A,\n"
 		"AAAA, SRV, TXT and so on (default: ANY, which gives no SRV). -v adds the\n"
 		"additional records and shows why each instance or address is included or\n"
-		"omitted. Exits with 1 if there is no record.",
+		"omitted. Exits with 1 if there is no record.\n"
+		"The reasons for an instance are:\n"
+		"  named        it is in the answer\n"
+		"  type         it has no record of the requested type\n"
+		"  limit        the answer is full, or has dns.max-addresses or 16 host names\n"
+		"  hostname     it is at a host name, and other instances have addresses\n"
+		"  unresolved   this host knows no address for its host name\n"
+		"  alias        the answer is a CNAME, which names only one instance\n"
+		"  gone         its host has left, is quarantined, or was reported failed\n"
+		"  unreachable  this host has no direct path to its host\n"
+		"  drained      it is in maintenance\n"
+		"  critical     its checks fail\n"
+		"  closed       tests of its port, or of most ports of its host, fail\n"
+		"  silent       its host missed the last probe\n"
+		"  ejected      its circuit breaker is open\n"
+		"  warning      its checks warn, and dns.only-passing is set\n"
+		"  zone         it is not in the requested zone\n"
+		"  tag          it lacks the requested tag\n"
+		"  idle         its weight is 0, and other instances are available\n"
+		"  far          dns.prefer found enough other instances",
 	.example = "web.service SRV",
 	.operands_min = 1,
 	.operands_max = 2,

@@ -82,9 +82,10 @@ const struct kith_verb kith_verb_failover = {
 	.name = "failover",
 	.args = "[NAME]",
 	.synopsis = "show which entry of a failover list answers",
-	.help = "Shows the [failover.NAME] lists of kith.conf. The first entry with a preferred\n"
-		"instance answers for NAME.query.kith.internal. With NAME, --json adds its\n"
-		"instances, and the exit status is 1 if there is none.",
+	.help = "Shows the [failover.NAME] lists of kith.conf. The active entry answers for\n"
+		"NAME.query.kith.internal. Any other entry is standby, empty, or failing if all\n"
+		"its instances are doubtful. With NAME, --json adds the instances, and the exit\n"
+		"status is 1 if no entry is active.",
 	.operands_max = 1,
 	.run = kith_cmd_failover,
 };

@@ -41,7 +41,10 @@ const struct kith_verb kith_verb_forget = {
 	.synopsis = "drop a failed or left member, here or everywhere",
 	.help = "Removes the member from this host's list now, instead of after\n"
 		"timing.forget-after. With --everywhere, all other hosts do the same. A member\n"
-		"that is still alive rejoins automatically; to prevent that, revoke it.\n"
+		"that is still alive rejoins automatically. If it is gone for good, revoke it\n"
+		"instead, which also removes it from every list.\n"
+		"--everywhere needs the right to send events. A host of a ticket or a pool may\n"
+		"use it only for other such hosts, because it could otherwise hide a failure.\n"
 		"NODE is a name, an id, or the first four or more digits of an id.",
 	.example = "db-1 --everywhere",
 	.flags = kith_forget_flags,

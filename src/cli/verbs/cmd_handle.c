@@ -204,7 +204,19 @@ const struct kith_verb kith_verb_handle = {
 		"gets the payload on standard input; its output answers a query. -v logs it.\n"
 		"Without operands, reads handlers.conf from the configuration directory, again\n"
 		"on SIGHUP, and resumes at the first missed event. Operands resume only with\n"
-		"--state. Runs until stopped, and waits for kithd. See kith-events(7).",
+		"--state. Runs until stopped, and waits for kithd. See kith-events(7).\n"
+		"A reload lets running scripts finish, and an invalid file changes nothing. A\n"
+		"script that times out gets the exit status 124, but a daemon that has started\n"
+		"its own session keeps running. A query that times out while its handler is busy\n"
+		"is skipped.\n"
+		"Among SENDERS, ids have 32 hexadecimal digits, as in JSON. issuer= covers an\n"
+		"authority's renewers, and a pool's tickets. If members share a name, only the\n"
+		"name's holder is accepted, except by the pattern *.\n"
+		"One run gets the member events of up to 3s; tabs and newlines in their fields\n"
+		"appear as \\t and \\n. A missed member-update or member-reap is not delivered,\n"
+		"nor is the departure of a member that kithd has forgotten. A change of address\n"
+		"causes a member-join and a member-update. If a member departs while another of\n"
+		"its name is alive, handlers get a member-join of the live one instead.",
 	.flags = flags,
 	.operands_max = -1,
 	.via = kith_via_refused,

@@ -14,7 +14,7 @@ enum { LIMIT_MAX = 10000, TEXT_BYTES = 640 };
 static const struct kith_flag flags[] = {
 	{"since", 0, "WHEN", "only entries from an age or a UTC date on: 2h, 2026-11-23"},
 	{"until", 0, "WHEN", "only entries up to an age or a UTC date"},
-	{"limit", 'n', "N", "only the newest N entries (default 1000)"},
+	{"limit", 'n', "N", "only the newest N entries (default 1000, at most 10000)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -183,7 +183,10 @@ const struct kith_verb kith_verb_history = {
 	.synopsis = "past state changes, with reasons and callers",
 	.help = "Lists the state changes of members and services that this host saw, and the\n"
 		"changes that its clients made, oldest first. NAME is a member, a service or\n"
-		"an instance id, and may contain * and ?. Exits with 1 if nothing matches.",
+		"an instance id, and may contain * and ?. Exits with 1 if nothing matches.\n"
+		"WHEN may also be a timestamp as printed, or end in an offset such as +01:00.\n"
+		"TARGET names the instance. BY names the caller and the interface, such as\n"
+		"root/rpc. --plain prints the same columns.",
 	.example = "db-1 --since 1h",
 	.flags = flags,
 	.operands_max = 1,

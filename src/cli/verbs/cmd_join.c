@@ -283,7 +283,8 @@ const struct kith_verb kith_verb_join = {
 		"changes nothing, and succeeds.\n"
 		"With ADDR, an address or host name with an optional :port, the running kithd\n"
 		"contacts that seed. Exits with 6 if no seed answers.\n"
-		"An argument is a FILE if it contains a slash, ends in .join or exists as a file.",
+		"An argument is a FILE if it contains a slash, ends in .join or exists as a file.\n"
+		"With --json, changed is false if the host needed nothing.",
 	.example = "db-1.join",
 	.flags = kith_join_flags,
 	.operands_min = 1,

@@ -44,19 +44,23 @@ static const struct kith_subcommand subcommands[] = {
 	 "Replaces the cluster key on all members and in the authority file. Repeat the\n"
 	 "command after a failure. During the grace period, a host with a former key and\n"
 	 "a valid certificate gets the new key. By default the period outlasts every\n"
-	 "certificate, ticket and pool."},
+	 "certificate, ticket and pool.\n"
+	 "A rotation fails when no further member has confirmed a step for a minute, or\n"
+	 "for --timeout."},
 	{"new", "", 0, 0, "", "grace end-grace", "Prints a new cluster key, for kith key add FILE."},
 	{"list", "", 0, 0, "authority state", "grace end-grace",
 	 "Lists the cluster keys that this host accepts. The first key sends."},
 	{"add", "FILE", 1, 1, "first authority state", "grace end-grace",
 	 "Makes this host accept the key in FILE (- is standard input) at once."},
 	{"drop", "KEY", 1, 1, "authority state", "grace end-grace",
-	 "Makes this host stop accepting a key at once. kith key list shows its name."},
+	 "Makes this host stop accepting a key at once. kith key list shows its name.\n"
+	 "The sending key cannot be dropped."},
 	{"copy", "FILE", 1, 1, "authority", "grace end-grace",
 	 "Gives the file of --authority the cluster keys of FILE (- is standard input),\n"
 	 "which is an authority file, a ticket or a member's cluster.join."},
 	{"passphrase", "FILE", 1, 1, "new", "grace end-grace",
-	 "Sets, changes or removes the passphrase of an authority file."},
+	 "Sets, changes or removes the passphrase of an authority file.\n"
+	 "An empty answer at the prompt removes it."},
 	{NULL, NULL, 0, 0, NULL, NULL, NULL},
 };
 
@@ -521,7 +525,8 @@ const struct kith_verb kith_verb_key = {
 		"  kith key add --first FILE  send with it\n"
 		"  kith key drop OLD          stop accepting the old key; list shows its name\n"
 		"copy gives the file of --authority the cluster keys of another file.\n"
-		"passphrase changes the passphrase of an authority file. See kith-admission(7).",
+		"passphrase changes the passphrase of an authority file. See kith-admission(7).\n"
+		"If a member runs here, a change succeeds only once that member uses it.",
 	.flags = kith_key_flags,
 	.operands_min = 1,
 	.operands_max = 2,

@@ -10,7 +10,7 @@
 enum { CELL_MAX = 512 };
 
 static const struct kith_flag kith_override_flags[] = {
-	{"weight", 0, "N", "publish this weight"},
+	{"weight", 0, "N", "publish this weight, from 0 to 65535"},
 	{"tag", 0, "TAG", "add this tag; repeatable"},
 	{"untag", 0, "TAG", "remove this tag; repeatable"},
 	{"meta", 0, "KEY=VALUE", "set this metadata; repeatable"},
@@ -174,7 +174,8 @@ const struct kith_verb kith_verb_override = {
 	.synopsis = "change a running service's weight, tags or meta",
 	.help = "Changes what is published of a local service, and leaves its definition, checks\n"
 		"and program alone. The override applies to each service with this ID, also after\n"
-		"a restart, until --reset. Without ID, lists the overrides and timed drains.",
+		"a restart, until --reset. Without ID, lists the overrides and timed drains.\n"
+		"Each call adds to the override. --reset leaves a timed drain alone.",
 	.example = "web --weight 768 --untag canary",
 	.flags = kith_override_flags,
 	.operands_max = 1,

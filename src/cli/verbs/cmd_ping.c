@@ -10,7 +10,7 @@
 enum { ROUNDS_MAX = 1000, EVERY_MS = 1000, PART_MAX = 160 };
 
 static const struct kith_flag kith_ping_flags[] = {
-	{"count", 'c', "N", "number of rounds, one second apart (default 1)"},
+	{"count", 'c', "N", "1 to 1000 rounds, one second apart (default 1)"},
 	{NULL, 0, NULL, NULL},
 };
 
@@ -191,7 +191,10 @@ const struct kith_verb kith_verb_ping = {
 		"A failed or left member is probed at its last known addresses. The result does\n"
 		"not change its state. Exits with 0 if every round got a direct UDP answer,\n"
 		"otherwise with 1. NODE is a name, an id, or the first four or more digits of an\n"
-		"id.",
+		"id.\n"
+		"The result refused means that the host is up but its kithd is not, and hung up\n"
+		"means that authentication failed. --plain prints name, address, direct, relay,\n"
+		"via, tcp and back, with times in milliseconds.",
 	.example = "db-1 --count 2",
 	.flags = kith_ping_flags,
 	.operands_min = 1,

@@ -188,7 +188,12 @@ const struct kith_verb kith_verb_query = {
 		"A failed handler shows its exit status and output. -v also lists the members\n"
 		"without a handler or output. PAYLOAD - reads standard input.\n"
 		"Exits with 1 if a handler failed or no member had an answer, and with 5 if a\n"
-		"result is missing. See kith-events(7).",
+		"result is missing. See kith-events(7).\n"
+		"A result is answered, empty, failed, timeout (reached, but no answer) or\n"
+		"unreached. --plain prints member, result, exit status and text for each line.\n"
+		"--relays applies from the first try, until a member replies directly.\n"
+		"The sender applies --filter. An interrupted query stays open until its last\n"
+		"answer or its timeout.",
 	.flags = flags,
 	.operands_min = 1,
 	.operands_max = 2,

@@ -123,7 +123,9 @@ const struct kith_verb kith_verb_register = {
 		"survives restarts of kithd, until kith deregister ID.\n"
 		"With --file it takes no name, and registers the definitions in Consul's files.\n"
 		"You can also define a service in kith.conf, or tie it to a running program:\n"
-		"see kith help run.",
+		"see kith help run.\n"
+		"--file registers all definitions or none. In a directory, it reads the files\n"
+		"*.hcl and *.json. --external needs --addr and a check.",
 	.example = "web:8080 --tag v2 --check-http http://127.0.0.1:8080/health",
 	.flags = kith_register_flags,
 	.operands_max = -1,

@@ -127,7 +127,12 @@ const struct kith_verb kith_verb_remote = {
 	.args = "",
 	.synopsis = "serve another host's command over ssh",
 	.help = "The options --via and --ssh run this verb on the other host. It answers their\n"
-		"requests on standard input and output, and is of no use by hand.",
+		"requests on standard input and output, and is of no use by hand.\n"
+		"Their --timeout limits the whole login, including any prompt, but to no less\n"
+		"than 10s. If nobody can answer a prompt and there is no --timeout, a login\n"
+		"through a jump host or proxy must connect within 30s, unless ssh_config sets\n"
+		"ConnectTimeout. If the login cannot run this verb, --via forwards the control\n"
+		"socket instead.",
 	.flags = remote_flags,
 	.via = kith_via_ignored,
 	.run = run_remote,

@@ -333,7 +333,13 @@ const struct kith_verb kith_verb_revoke = {
 		"cannot be undone: to bring the host back, admit it with a new identity.\n"
 		"NODE is a name, an id, or the first four or more digits of an id. A full id\n"
 		"need not belong to a listed member, nor need a name that kith issued lists.\n"
-		"If a former host had the name and is not revoked, a script must give the id.",
+		"If a former host had the name and is not revoked, a script must give the id.\n"
+		"The revocation also removes the member from every list, so you need not forget\n"
+		"it first. If you do not know who last renewed a forgotten host, use the first\n"
+		"authority. With --json, advice names the secrets to replace.\n"
+		"Failed hosts of tickets cause only a warning, if another member answers and no\n"
+		"other host has failed. They get the revocation if they return, but accept the\n"
+		"member as long as they run behind a network cut.",
 	.example = "db-1 --authority prod.authority",
 	.flags = kith_revoke_flags,
 	.operands_min = 1,

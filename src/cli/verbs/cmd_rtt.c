@@ -52,7 +52,9 @@ const struct kith_verb kith_verb_rtt = {
 	.help = "Estimates the round-trip time from this host to a member, or between two\n"
 		"members, from their network coordinates. Sends no packets.\n"
 		"To measure it, use kith ping NODE.\n"
-		"NODE is a name, an id, or the first four or more digits of an id.",
+		"NODE is a name, an id, or the first four or more digits of an id.\n"
+		"Exits with 1 if a member has never answered this host. --plain prints both\n"
+		"names, the milliseconds and the estimated error in percent.",
 	.operands_min = 1,
 	.operands_max = 2,
 	.operands = KITH_OPERANDS_MEMBERS,

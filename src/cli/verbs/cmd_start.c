@@ -19,7 +19,7 @@ enum { SEEDS_MAX = 16, SETTING_SIZE = KITH_SEED_TEXT_MAX + 32, FIXED_WORDS_MAX =
 enum { WATCH_S = 2, INHERITED_FDS_MAX = 256 };
 
 static const struct kith_flag start_flags[] = {
-	{"seed", 0, "ADDR", "address or host name of a seed; repeatable"},
+	{"seed", 0, "ADDR", "a seed in place of cluster.seed; up to 16 times"},
 	{"name", 'n', "NAME", "member name at the first start, with a ticket"},
 	{"state", 0, "DIR", "the state directory"},
 	{"join-only", 0, NULL, "exit instead of running the daemon"},
@@ -240,7 +240,9 @@ const struct kith_verb kith_verb_start = {
 		"only if it is a newer ticket of the same cluster; the running member takes such\n"
 		"a ticket too. The daemon replaces this process. It takes settings from variables\n"
 		"such as KITHD_NODE_TAG.\n"
-		"On a copy of another machine, a ticket gives the host a new identity.",
+		"On a copy of another machine, a ticket gives the host a new identity.\n"
+		"The seeds of FILE apply besides those of --seed. KITHD_NODE_NAME supplies the\n"
+		"default name.",
 	.flags = start_flags,
 	.operands_min = 1,
 	.operands_max = 1,

@@ -28,7 +28,7 @@ static const struct kith_flag kith_ticket_flags[] = {
 	{"queries", 0, NULL, "allow queries, which start handlers on other hosts"},
 	{"no-events", 0, NULL, "withhold events, even if the pool allows them"},
 	{"no-queries", 0, NULL, "withhold queries, even if the pool allows them"},
-	{"max", 'm', "N", "maximum number of live hosts (default: no limit)"},
+	{"max", 'm', "N", "at most N live hosts, 1 to 65535 (default: no limit)"},
 	{"absence", 0, "KIND", "what a host's absence means: auto, failure or sleep"},
 	{"metered", 0, "yes|no", "whether a host pays for the bytes of its line"},
 	{"seed", 0, "ADDR", "additional seed address; repeatable"},
@@ -202,11 +202,13 @@ const struct kith_verb kith_verb_ticket = {
 	.help = "Prints a ticket, for hosts that are created in bulk or from an image. Each host\n"
 		"that joins with it creates its own identity, and is a member within the\n"
 		"ticket's scope until the ticket expires. It is forgotten ten minutes after it\n"
-		"fails, unless --absence is failure or sleep. Without --name, --zone and\n"
+		"shuts down, leaves, or fails in its first 16 hours, unless --absence is failure\n"
+		"or sleep; see kith-admission(7). Without --name, --zone and\n"
 		"--service, the ticket is like a shared password: anyone who has it can join as\n"
 		"any host. Its hosts send no events or queries without --events or --queries.\n"
 		"With a pool's file as --authority, the hosts outlive the ticket, and have the\n"
-		"pool's rights, except that external addresses need --external here too.",
+		"pool's rights, except that external addresses need --external here too.\n"
+		"Exits with 6 if kithd refuses the ticket.",
 	.example = "--name 'job-*' --service web --ttl 1d >job.join",
 	.flags = kith_ticket_flags,
 	.run = kith_cmd_ticket,

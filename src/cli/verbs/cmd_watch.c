@@ -294,7 +294,9 @@ const struct kith_verb kith_verb_watch = {
 		"subcommand or FILTER selects changes: members 'web-*', state=failed.\n"
 		"--json prints one document per line; pass its index to --from to resume later.\n"
 		"kithd stores the last 512 changes.\n"
-		"log follows kithd's log, starting with recent lines; -v adds debug lines.",
+		"log follows kithd's log, starting with recent lines; -v adds debug lines.\n"
+		"A document of the kind lost reports a gap, so read the lists again. The command\n"
+		"exits with 3 when kithd stops or restarts.",
 	.flags = kith_watch_flags,
 	.operands_max = -1,
 	.operands = KITH_OPERANDS_WORDS,
