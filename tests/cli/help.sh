@@ -72,10 +72,16 @@ for part in re.split(r"^\.It Ic ", page, flags=re.M)[1:]:
 shared = dict(re.findall(r"^\.Ss (\w+ options)\n(.*?)(?=^\.S[hs] )", page, flags=re.M | re.S))
 for name, part in parts.items():
     parts[name] += "".join(shared[title] for title in re.findall(r"^\.Sx (\w+ options)", part, flags=re.M))
-def has(text, flag):
+# A flag is declared by an item of a list, or by a line of a verb's synopsis, between Xo and Xc.
+def declared(text):
+    synopses = "".join(re.findall(r" Xo\n(.*?)^\.Xc$", text, flags=re.M | re.S))
+    lines = re.findall(r"^\.It (Fl .*)", text, flags=re.M)
+    return lines + re.findall(r"^\.(?:Op )?(Fl .*)", synopses.replace("Ns | Ns", ","), flags=re.M)
+def declares(line, flag):
     letter = f"Fl {flag['letter']} , " if flag["letter"] else ""
-    name = "Fl -" + flag["name"] + ("$" if not flag["value"] else " Ar ")
-    return re.search(r"^\.It " + letter + name, text, flags=re.M)
+    return re.match(letter + "Fl -" + flag["name"] + (" Ar " if flag["value"] else "$"), line)
+def has(text, flag):
+    return any(declares(line, flag) for line in declared(text))
 for verb in table["verbs"]:
     if verb["name"] not in parts:
         missing.append(verb["name"])
@@ -83,6 +89,8 @@ for verb in table["verbs"]:
     missing += [f"{verb['name']} --{f['name']}" for f in verb["flags"] if not has(parts[verb["name"]], f)]
 missing += ["--" + f["name"] for f in table["flags"] if not has(page.split(".Ss Verbs")[0], f)]
 unknown = sorted(set(parts) - {v["name"] for v in table["verbs"]})
+unknown += [f"{v['name']}: {line}" for v in table["verbs"] for line in declared(parts.get(v["name"], ""))
+            if not any(declares(line, f) for f in v["flags"])]
 known = {f["name"] for f in table["flags"]} | {f["name"] for v in table["verbs"] for f in v["flags"]}
 known |= {"check", "print-config"}  # kithd's
 unknown += sorted({m for m in re.findall(r"Fl -([a-z-]+)", page)} - known)
@@ -92,13 +100,21 @@ PYTHON
 check "the manual has every verb and flag, and no other" \
 	"$python" "$tmp/coverage.py" "$tmp/table.json" "$page"
 for mutant in 's/^\.It Ic why.*/.It Ic whi/' 's/Fl -every/Fl -ever/' 's/Fl t , Fl -timeout/Fl -timeout/' \
-	'/^\.Sx Service options/d'; do
+	'/^\.Sx Service options/d' '/^\.Op Fl -persist/d' 's/^\.Op Fl N Ns | Ns /.Op /' \
+	's/Fl -relays Ar n/Fl -relays/' 's/^\.It Ic release .*/&\n.It Fl -force/'; do
 	sed "$mutant" "$page" >"$tmp/mutant"
 	check "and $mutant is caught" sh -c "! '$python' '$tmp/coverage.py' '$tmp/table.json' '$tmp/mutant'"
 done
 sed -n 's/^  *\([0-9][0-9]*\)  .*/\1/p' "$tmp/help" >"$tmp/exits"
 sed -n '/^.Sh EXIT STATUS/,/^.El/s/^\.It \([0-9][0-9]*\)$/\1/p' "$page" | cmp - "$tmp/exits" >"$tmp/cmp" 2>&1
 check "the manual's exit codes are help's" test ! -s "$tmp/cmp" -a -s "$tmp/exits"
+
+reasons=$(sed -n 's/^\tX([A-Z]*, "\([a-z]*\)", .*/\1/p' "$top_srcdir/src/query/front/dns/dns_why.h")
+[ -n "$reasons" ] || not_ok "dns_why.h names reasons"
+run help dns
+for reason in $reasons; do
+	check "help dns explains the reason $reason" says "  $reason  "
+done
 
 # ---- completion
 
