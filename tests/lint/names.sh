@@ -22,6 +22,10 @@ public_functions() {
 x_rows() {
 	awk -v table="$2" '
 		$0 ~ "^#define " table "[(]X(, NOW)?[)]" { on = 1; next }
-		on && match($0, /(X|NOW)\([a-zA-Z0-9_]+/) { sub(/.*(X|NOW)\(/, ""); sub(/,.*/, ""); print }
+		on && match($0, /^[ \t]*(X|NOW)\([a-zA-Z0-9_]+/) {
+			name = substr($0, 1, RLENGTH)
+			sub(/.*\(/, "", name)
+			print name
+		}
 		on && !/\\$/ { exit }' "$1"
 }
