@@ -57,6 +57,9 @@ start web-2 -o dns.listen=127.0.0.1:0 -o cluster.seed="$(addr web-1)" -o timing.
 check "two members are counted" until_true has_two
 check "and when one answered last" until_true answered
 check "and what was asked before" grep -q '^kith_http_answers_total [1-9]' "$tmp/text"
+check "each HELP line has several words" test -z "$(awk '/^# HELP / && NF < 5' "$tmp/text")"
+check "that of the drops explains each reason" grep -q \
+	'^# HELP kith_drops_total .* length: datagram .* unlisted_address: outgoing ' "$tmp/text"
 check "a standby lacks the tag of its check" until_true is_tagged 0
 check "and is usable" grep -qx 'kith_service_up{service="db",id="db"} 1' "$tmp/text"
 touch "$tmp/primary"

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import subprocess
+from pathlib import Path
 
 import http_lib
 from harness import Process
@@ -13,7 +14,7 @@ from interop import BUILD, until
 
 # These names explain themselves. Every other field or argument needs a row in http_meanings.c.
 PLAIN = set("""
-    Idempotency-Key addr addrs alive answers at attempts authorities body certificate_not_after changes
+    addr addrs alive answers at attempts authorities body certificate_not_after changes
     checks config_path data delay_ms entries failed failovers health_since history id instances kithd left
     libkith member members message meta method name node_id not_after ok output port problems protocol_max
     protocol_min renewed restarting seeds service services since_unix_ms started state_age_ms state_dir
@@ -53,6 +54,15 @@ def each_field_is_explained(d):
     assert PLAIN <= bare, f"remove {sorted(PLAIN - bare)} from PLAIN"
     assert all(len(field) == 1 for _, field in found if "$ref" in field), "a $ref hides its siblings"
     assert "\n- `slow`: it answers, but" in dict(found)["verdict"]["description"]
+
+
+def no_description_has_lost_its_subject(d):
+    source = Path(os.environ["top_srcdir"], "src/query/front/http/http_openapi.c").read_text()
+    subjects = {re.sub(r":(\w+)", r"{\1}", subject).replace("*", "{key}")
+                for subject in re.findall(r'^\t\{"([^"]+)",', source, re.M)}
+    described = {path for _, path, operation in d.operations() if "description" in operation}
+    described |= {name for name, field in fields(d.document["paths"]) if "description" in field}
+    assert subjects and subjects <= described, subjects - described
 
 
 def a_generated_client_can_send_everything(d):
@@ -169,5 +179,6 @@ def a_pick_takes_a_filter(d):
 
 if __name__ == "__main__":
     http_lib.main(Daemon, [the_document_is_whole, each_field_is_explained,
+                           no_description_has_lost_its_subject,
                            a_generated_client_can_send_everything, responses_fit_their_schemas,
                            a_pick_takes_a_filter])

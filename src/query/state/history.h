@@ -2,7 +2,8 @@
 /* Makes the entries of the history. The daemon has the files, and query/calls/history.c reads them.
  * A quarter of their space is closed to churn, so that deployments cannot displace a member's
  * failure. A crash can lose the last second, and a power failure whatever the kernel had not
- * written. */
+ * written. The history omits heartbeats, reports to breakers, events, queries, and requests that
+ * are malformed or lack access. The event `gap` counts the entries that a full disk lost. */
 #ifndef KITH_QUERY_HISTORY_H
 #define KITH_QUERY_HISTORY_H
 

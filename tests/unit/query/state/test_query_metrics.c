@@ -185,7 +185,7 @@ static const char *parsed(enum kith_metrics_form form)
 {
 	static struct parser r;
 	bool has_end_mark = false;
-	char line[1024];
+	char line[4096]; /* the HELP line of the drops explains every reason */
 
 	r = (struct parser){.is_open = form == KITH_METRICS_OPEN};
 	kith_buf_cut(&out, 0);
