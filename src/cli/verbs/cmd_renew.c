@@ -584,6 +584,8 @@ const struct kith_verb kith_verb_renew = {
 		"Renewing a ticket's host frees it from the ticket's expiry and revocation, with\n"
 		"a warning; --all and --auto skip such hosts.\n"
 		"A renewer's certificate is signed again only if a signing log confirms it.\n"
+		"Without --days, a present certificate that lasts longer keeps its date.\n"
+		"--install writes the file to the path of --authority, if you give one.\n"
 		"To have a member renew the others from a timer, with --auto:\n"
 		"  kith authority renewer web-1 | ssh root@web-1 kith renew --install -\n"
 		"For an unreachable or expired member, copy a file instead:\n"
