@@ -1,5 +1,7 @@
 (* SPDX-License-Identifier: ISC *)
-(* Primitives of kith-protocol(7), as perfect symbolic functions. One cluster; one authority. *)
+(* Primitives of kith-protocol(7), as perfect symbolic functions. One cluster; one authority.
+   The authority is never stolen, and encodings are unambiguous. A stream has one frame in each
+   direction, so the order of frames is not proved, nor is the order of a rotation's steps. *)
 free net: channel.
 type skey. type pkey. type scalar. type point.
 const base: point.

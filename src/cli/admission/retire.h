@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: ISC */
-/* cli/admission/retire.h: `kith authority retire` ends an authority, and hands its records to an
- * heir. */
+/*
+ * cli/admission/retire.h: `kith authority retire` ends an authority, and hands its records to an
+ * heir. The heir's scope must cover every inherited key. A narrower scope that the heir gives such
+ * a key applies only from the retirement, and the key's file learns of it only through a kithd.
+ */
 #ifndef KITH_CLI_RETIRE_H
 #define KITH_CLI_RETIRE_H
 

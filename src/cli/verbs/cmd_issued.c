@@ -110,6 +110,8 @@ const struct kith_verb kith_verb_issued = {
 	.synopsis = "verify and list an authority's signing log",
 	.help = "Lists the admissions, renewals and revocations in NAME.issued, next to\n"
 		"NAME.authority. Exits with 78 if an entry was changed, removed or inserted.\n"
+		"Only a comparison with a backup reveals entries cut off the end.\n"
+		"An entry that you did not make means that the authority was stolen.\n"
 		"Needs no passphrase and no daemon.",
 	.flags = kith_issued_flags,
 	.via = kith_via_ignored,

@@ -44,7 +44,8 @@ static const struct kith_subcommand subcommands[] = {
 	 "Replaces the cluster key on all members and in the authority file. Repeat the\n"
 	 "command after a failure. During the grace period, a host with a former key and\n"
 	 "a valid certificate gets the new key. By default the period outlasts every\n"
-	 "certificate, ticket and pool.\n"
+	 "certificate, ticket and pool. --grace also shortens the periods of earlier\n"
+	 "keys, and no period can be extended later.\n"
 	 "A rotation fails when no further member has confirmed a step for a minute, or\n"
 	 "for --timeout."},
 	{"new", "", 0, 0, "", "grace end-grace", "Prints a new cluster key, for kith key add FILE."},
