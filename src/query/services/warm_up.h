@@ -5,6 +5,11 @@
  *	kith_offers_tell() -> kith_warm_up_follow() -> offer->warmth -> published.c lowers the weight
  *
  * The time is in the meta pair kith-warm-up, and has ten equal steps: 1 %, 10 %, 20 % and so on.
+ *
+ * A reboot begins the warm-up again, but a repeated registration or a restart of kithd does not. A
+ * successor on the same port keeps the holder's share, unless the holder was stopping or drained.
+ * An instance that dns.prefer or a failover list selects alone gets all calls, even while it is cold.
+ * kith undrain --wait returns at the start of the warm-up. An embedded member has no warm-up.
  */
 #ifndef KITH_QUERY_WARM_UP_H
 #define KITH_QUERY_WARM_UP_H
