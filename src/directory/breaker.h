@@ -2,6 +2,11 @@
 /*
  * directory/breaker.h: one circuit breaker for each instance that local applications report
  * on. base/breaker.h has their rules, and routing.h applies them to the answers.
+ *
+ * A new run is a new process, port or address, or a return from a deregistration, a drain or a
+ * critical health. A repeated registration is none, nor is a change of an external service. A host
+ * that was out of contact may miss a new run, and then waits for the trial.
+ * The table is only in memory, so a restart of kithd closes all breakers.
  */
 #ifndef KITH_DIRECTORY_BREAKER_H
 #define KITH_DIRECTORY_BREAKER_H
