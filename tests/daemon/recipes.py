@@ -200,6 +200,8 @@ class Resolver(Program):
 
 
 class Unbound(Resolver):
+    """Without stub-no-cache, unbound denies kith's names once it has cached the proof that internal is
+    not in the public DNS. rrset-roundrobin, a global setting, would undo the order by weight."""
     needs, address, validates = ["unbound"], "127.0.0.2", True
 
     def start(self, w):
@@ -218,6 +220,7 @@ server:
 
 
 class Bind(Resolver):
+    """Without max-records-per-type, BIND answers SERVFAIL for over 100 records of one type."""
     needs, address, validates = ["named"], "10.9.0.1", True
 
     def start(self, w):

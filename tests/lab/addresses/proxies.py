@@ -100,7 +100,11 @@ class Nginx(Proxy):
 
 
 class NginxWithWatcher(Nginx):
-    """The recipe of kith-dns(7), in which `kith services --on-change` writes the upstream block."""
+    """The recipe of kith-dns(7), in which `kith services --on-change` writes the upstream block.
+
+    The first server keeps the block valid while the service has no instance. The script omits host names,
+    because one that does not resolve would fail every reload.
+    """
 
     def start(self):
         shell = self.shell
