@@ -61,6 +61,7 @@ class Etcd(Program):
 
 
 class Nats(Program):
+    """With the service's name as their only route, servers in a partition can form two clusters."""
     section, service = "NATS 2.9", "nats"
 
     def request(self, host, subject, body):
@@ -96,6 +97,8 @@ class Nats(Program):
 
 
 class Rabbit(Program):
+    """A broker derives node names from addresses, and fails to boot if both families give it one node.
+    A broker that runs out of retries founds a cluster of its own."""
     section, service = "RabbitMQ 4.2", "rabbit"
     has_founder, founder_arguments = True, ("found",)
 
@@ -130,6 +133,7 @@ class Rabbit(Program):
 
 
 class Postgres(Program):
+    """A standby waits briefly, because after a reboot the snapshot can name a former primary."""
     section, service = "PostgreSQL 18", "pg"
     has_founder = True
     PRIMARY = "primary.pg.service.kith.internal"
