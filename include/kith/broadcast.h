@@ -136,7 +136,8 @@ KITH_MUST_USE KITH_API int kith_node_query_next(const struct kith_node *n, uint6
  * query. It cannot fail. */
 KITH_API void kith_node_query_admitted(struct kith_node *n);
 
-/* Answers the incoming query with this index. KITH_EINVAL: the outcome is ACK or END.
+/* Answers the incoming query with this index. Answer an unknown query with KITH_OUTCOME_EMPTY, or
+ * the sender waits for its timeout. KITH_EINVAL: the outcome is ACK or END.
  * KITH_ETOOBIG. KITH_ENOTFOUND: unknown, or past its deadline. KITH_ESTATE: already answered. */
 KITH_MUST_USE KITH_API int kith_node_query_answer(struct kith_node *n, kith_us now, uint64_t index,
 						  const struct kith_query_result *answer);

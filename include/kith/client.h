@@ -27,13 +27,14 @@
  *   KITH_ETIMEOUT at once, until kithd answers again.
  * - Other changes are rare and have to take effect, so each of them waits for its own timeout.
  *
- * Calls return 0 or more, or a negative error that kith_client_why() explains. Any call that asks
- * kithd can return these errors, unless a lookup has a copy to return:
+ * Calls return 0 or more, or a negative error that kith_client_why() explains. A NULL argument
+ * gives KITH_EINVAL, unless a comment allows it. Any call that asks kithd can return these errors,
+ * unless a lookup has a copy to return:
  * - KITH_EUNREACHABLE: kithd is down, is not ready, or has no socket that this user may open.
  * - KITH_ETIMEOUT: kithd did not answer in time.
  * - KITH_EREFUSED: kithd refused, as when the id has another owner or the host is leaving.
- * - KITH_EINVAL: an argument is invalid, or is NULL where no comment allows that; or the socket
- *   path is too long.
+ * - KITH_ERIGHT: the host's certificate forbids the request, or this user lacks the access.
+ * - KITH_EINVAL: an argument is invalid, or the socket path is too long.
  * - KITH_EMALFORMED: the response is not in kithd's protocol.
  * - KITH_ENOMEM: memory ran out.
  *
@@ -136,7 +137,7 @@ struct kith_client_answer {
 };
 
 /* Creates a client without connecting. `socket` is copied; NULL selects KITH_SOCKET in the
- * environment, else this user's own kithd, else the system's. The only error is KITH_ENOMEM. */
+ * environment, else this user's own kithd, else the system's. KITH_ENOMEM. */
 KITH_MUST_USE KITH_API int kith_client_new(struct kith_client **c, const char *socket);
 /* Deregisters the client's services without waiting for kithd, and frees the client with all its
  * answers. Sets *c to NULL; NULL inside is fine. */
@@ -156,7 +157,7 @@ KITH_MUST_USE KITH_API int kith_client_services(struct kith_client *c, const cha
 						const struct kith_client_answer **answer);
 /* Maps a key to an instance of exactly this name and to its fallbacks, `count` in all (1 to 16).
  * Every host that sees the same instances gives the same result; kith-view(3) specifies the hash. A
- * pick is not a lock. A failed probe alone moves no key. */
+ * pick is not a lock. A failed probe alone moves no key. KITH_EINVAL: count is out of range. */
 KITH_MUST_USE KITH_API int kith_client_pick(struct kith_client *c, const char *name, const char *key,
 					    unsigned count, int timeout_ms,
 					    const struct kith_client_answer **answer);
@@ -167,7 +168,7 @@ KITH_MUST_USE KITH_API int kith_client_members(struct kith_client *c, int timeou
 /* Returns 1 when the program should look up `name` (NULL: the members) again, because the last
  * answer may be out of date or there was none. Returns 0 on timeout. After a failed lookup it first
  * waits for kithd, or for a second if kithd refused, so that a loop does not spin. The wait
- * continues while kithd is down, so its only error is KITH_ENOMEM. */
+ * continues while kithd is down, so with valid arguments its only error is KITH_ENOMEM. */
 KITH_MUST_USE KITH_API int kith_client_wait(struct kith_client *c, const char *name, int timeout_ms);
 /* Returns 1 and the next change of a member, or 0 if there is none within wait_ms. The first events add
  * the current members. Reading the members may take timeout_ms more. KITH_EUNREACHABLE, KITH_ETIMEOUT: that
@@ -191,7 +192,7 @@ KITH_MUST_USE KITH_API int kith_client_fd(struct kith_client *c, int timeout_ms)
 /* Returns up to 1000 instances: those of the first entry of the failover list `name` (not NULL) that has
  * usable ones. Unless `entry` is NULL, it receives that entry's text, or "" if there is none; the text is
  * borrowed like the answer. KITH_ENOTFOUND: this host has no such list. KITH_EREFUSED: kithd is too old.
- * Other errors and the cache are those of kith_client_services(). */
+ * Other errors and the local copy are those of kith_client_services(). */
 KITH_MUST_USE KITH_API int kith_client_failover(struct kith_client *c, const char *name, int timeout_ms,
 						const struct kith_client_answer **answer,
 						const char **entry);

@@ -28,7 +28,8 @@ struct kith_key_rotation {
 	bool is_unfinished;		/* the node still accepts the former key */
 };
 
-/* Reads the rotation. Whenever r->revision changes, store a snapshot, and then r->state. */
+/* Reads the rotation. Whenever r->revision changes, store a snapshot, and then r->state, which
+ * has at most KITH_ROTATION_STATE_MAX bytes. */
 KITH_API void kith_node_rotation(const struct kith_node *n, struct kith_key_rotation *r);
 /* Reports that a snapshot, and then the state with this number, have reached the disk. */
 KITH_API void kith_node_rotation_stored(struct kith_node *n, kith_us now, uint64_t number);
@@ -40,7 +41,7 @@ KITH_API uint64_t kith_node_rotation_confirmed(const struct kith_node *n,
 					       const struct kith_mid *mid);
 /* Takes a signed announcement and its newest key. KITH_EMALFORMED; KITH_ECERT: its signer may not
  * rotate; KITH_EREPLAY: the node has a later one; KITH_EEXPIRED: it is dated far ahead; KITH_EKEY:
- * it does not follow from the node's keys; KITH_ENOMEM. */
+ * it does not follow from the node's keys; KITH_ENOMEM. See KEY ROTATION in kith-protocol(7). */
 KITH_MUST_USE KITH_API int kith_node_rotation_announce(struct kith_node *n, kith_us now,
 						       struct kith_bytes announcement,
 						       const uint8_t key[KITH_KEY_LEN]);
