@@ -14,7 +14,7 @@
  * a cluster come together, hears one clock before the others.
  *
  * Timers use the monotonic clock, which on Linux includes the time in suspend. The wall clock sets
- * only expiries, with an hour of slack, and the first suspicion number of an epoch.
+ * the expiries, with an hour of slack, and the first suspicion number of an epoch.
  */
 #ifndef KITH_CORE_CLOCKS_H
 #define KITH_CORE_CLOCKS_H

@@ -3,8 +3,8 @@
  * core/local/health.h: local health (Lifeguard §IV-A). Probe timeouts are multiplied by the score
  * + 1.
  *
- * The score falls with each successful round. It rises after a near round without any nack, a
- * refutation, or a pause of this process.
+ * The score falls with each successful round. It rises after a refutation, a pause of this process,
+ * or a failed round of a near member that brought neither a refusal nor a nack.
  */
 #ifndef KITH_CORE_HEALTH_H
 #define KITH_CORE_HEALTH_H

@@ -7,8 +7,8 @@
  * could hide a bad signature under a good hash, and members would blame whoever forwards it. So
  * such a record is unchecked until a timer or kith_manifest_vet() finds its signature good.
  *
- * Records that are unchecked are not in the snapshot, so they keep that from making the next start
- * ready. A node checks them all once it has announced a stop.
+ * A snapshot omits unchecked records, and then cannot make the next start ready. A node therefore
+ * checks them all once it has announced a stop.
  */
 #ifndef KITH_CORE_MANIFEST_H
 #define KITH_CORE_MANIFEST_H

@@ -141,7 +141,8 @@ static void drop_record(struct kith_node *n, struct kith_authority_record *w)
 }
 
 /* Of more revocations of one authority than there is room for the last ones go, in the order of keys: so
- * all keep the same, in whatever order they came. */
+ * all keep the same, in whatever order they came. Only at the overall bound may nodes keep
+ * different revocations of delegated authorities. */
 static bool make_room(struct kith_node *n, const struct kith_word_key *key)
 {
 	struct kith_words *ws = n->words;
