@@ -84,7 +84,8 @@ static enum kith_exit report_break(struct kith_cli *c, const char *path, size_t 
 				     "a copy, then move them to another file",
 				     "%s:%zu: the numbering restarts at 1 after entry %llu", path, line,
 				     (unsigned long long)count);
-	return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken", "compare it with a copy; see kith-admission(7)",
+	return kith_cli_fail(c, KITH_EXIT_CONFIG, "broken",
+			     "restore the log from a backup, or move it away to start a new log",
 			     "%s:%zu: the line after entry %llu does not match the authority's signature",
 			     path,
 			     line, (unsigned long long)count);
