@@ -32,10 +32,10 @@ static const char overview[] =
 static const char idempotency_key[] =
 	"A unique text of up to 255 printable ASCII characters. kithd runs the change once. A "
 	"repeat waits for the first request and gets its result, with the header "
-	"Idempotent-Replayed. Another request, or another interface, gets key_reused. Only an "
-	"invalid request, or an application's refused one, leaves its key unused. All clients "
-	"with full control share their keys. kithd stores keys for 24 hours, and drops the "
-	"oldest above 1,000 keys or 512 KiB of results.";
+	"Idempotent-Replayed. The same key with another request, or over another interface, "
+	"gets key_reused. Only an invalid request, or an application's refused one, leaves its "
+	"key unused. All clients with full control share their keys. kithd stores keys for 24 "
+	"hours, and drops the oldest above 1,000 keys or 512 KiB of results.";
 
 struct description {
 	const char *subject, *text;
@@ -95,10 +95,10 @@ static const struct description paths[] = {
 	 "An empty Address becomes one of the host's if the service works in only one family, "
 	 "or while another service uses a further address of that host."},
 	{"/v1/health/state/:state",
-	 "This also applies to health/checks and health/node. Only a host itself lists the "
-	 "checks of that whole host. An instance that a circuit breaker ejected also has the "
-	 "critical check _circuit_breaker:ID. A hub lists the checks of an instance that it "
-	 "cannot reach while that is drained or fails a check; they name no address."},
+	 "Here and in health/checks and health/node, the checks of a whole host appear only on "
+	 "that host. An instance that a circuit breaker ejected also has the critical check "
+	 "_circuit_breaker:ID. If a hub cannot reach an instance, it lists its checks only while "
+	 "the instance is drained or fails a check. The checks name no address."},
 	{"/v1/catalog/nodes",
 	 "A node's meta lacks consul-network-segment."},
 	{"/v1/catalog/node/:name",
@@ -147,9 +147,10 @@ static const struct description paths[] = {
 	 "lan_ipv4 and the like. On another host it needs the right external, or it appears "
 	 "only below /v1/agent."},
 	{"/v1/agent/check/register",
-	 "A check of this host applies to all its services. In any check, only the first of "
-	 "HTTP, TCP and GRPC counts. Notes are cut to 255 bytes, and OutputMaxSize is always "
-	 "4096. A redirect with 301 or 302 keeps the method, where Consul changes to GET."},
+	 "A check without a ServiceID applies to all local services. If any check has several "
+	 "of HTTP, TCP and GRPC, only the first in that order counts. Notes are cut to 255 "
+	 "bytes, and OutputMaxSize is always 4096. A redirect with 301 or 302 keeps the method, "
+	 "where Consul changes to GET."},
 	{"/v1/agent/check/update/:id",
 	 "The body has Status and Output. After a 404 from any report, register again."},
 	{"/v1/agent/service/maintenance/:id",
@@ -169,7 +170,7 @@ static const struct description paths[] = {
 	 "registered with other tags.\n\n"
 	 "Several hosts may register the same name, address and port. Each then has its own "
 	 "copy of the Node, so send every later request to each. Answers list the copies once "
-	 "if their Meta has kith-external=true; see kith-failover(7)."},
+	 "if their Meta has kith-external=true."},
 	{"/v1/catalog/deregister",
 	 "This removes the ServiceID of a Node, or else its CheckID, or else all its services. "
 	 "The Node's address and checks go with its last service."},
