@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * daemon/net/dns_cache.h: caches the addresses of the outside host names in the service catalogue.
- * Only a query starts a lookup, and a name has one lookup at a time. See kith-dns(7), "Host names".
+ * Only a query starts a lookup, and a name has one lookup at a time.
+ * "Host names" in query/front/dns/README.md has the rules.
  */
 #ifndef KITH_DAEMON_DNS_CACHE_H
 #define KITH_DAEMON_DNS_CACHE_H
