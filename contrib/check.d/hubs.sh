@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 #
 # Runs LAPTOPS AND CLOUD HOSTS of kith-networks(7) as printed, with the packages under systemd and
-# ssh. The hubs are behind one-to-one NAT, and each laptop is behind a NAT of its own. The page then
+# ssh. The servers are behind one-to-one NAT, and each laptop has a NAT of its own. The page then
 # replaces both hubs. After a laptop's start, the script only observes it, and cuts its power once.
 # Last, the recipe for port 443 lets a laptop work behind a router that passes nothing else.
 #
@@ -11,21 +11,23 @@
 . "${top_srcdir:?}/tests/install/lib.sh"
 : "${cache:?}" "${work:?}" "${tap_failed:?}"
 
-# behind HOST OUTER INNER_PREFIX NUMBER RULES: gives the host a router at 192.0.2.OUTER.
+# behind HOST OUTER INNER_PREFIX NUMBER RULES: gives the host a router at the address OUTER.
 behind() {
-	router=$1-router
+	router=$1-router port=to-$1
 	new_network "$1" && new_network "$router" || return
-	ip_in switch "link add port$2 type veth peer name wan netns $work/$router.net" "link set port$2 master switch up"
-	ip_in "$router" "addr add 192.0.2.$2/24 dev wan" "link set wan up" \
+	ip_in switch "link add $port type veth peer name wan netns $work/$router.net" \
+		"link set $port master switch up"
+	ip_in "$router" "addr add $2/24 dev wan" "link set wan up" \
+		"route replace 192.0.2.0/24 dev wan" "route replace 198.51.100.0/24 dev wan" \
 		"link add lan up type veth peer name eth0 netns $work/$1.net" "addr add $3.254/24 dev lan"
 	ip_in "$1" "addr add $3.$4/24 dev eth0" "link set eth0 up" "route add default via $3.254"
 	nsenter --net="$work/$router.net" sysctl -qw net.ipv4.ip_forward=1 &&
 		printf 'table ip nat {\n%s\n}\n' "$5" | nsenter --net="$work/$router.net" nft -f -
 }
 
-cloud_host() { # NUMBER
-	behind "cloud-$1" "$1" "10.0.$1" 5 "
-		chain inward { type nat hook prerouting priority -100; iifname wan dnat to 10.0.$1.5; }
+cloud_host() { # HOST OUTER INNER_PREFIX
+	behind "$1" "$2" "$3" 5 "
+		chain inward { type nat hook prerouting priority -100; iifname wan dnat to $3.5; }
 		chain outward { type nat hook postrouting priority 100; oifname wan masquerade; }"
 }
 
@@ -43,15 +45,19 @@ example() { # HOST COMMAND
 		;;
 	ann:* | bob:*) return ;;
 	admin:kith\ authority\ seeds*) set -- "$1" "$2 2>seeds.out" ;;
-	admin:kith\ admit\ cloud-3*) timed "the laptops use the first hubs" both_use 1 2 ;;
-	admin:kith\ revoke\ cloud-1*) check "the former hubs may stop" on admin 'grep "may stop now" seeds.out' ;;
+	east-1:kith\ status*)
+		timed "the laptops use the first hubs" both_use 1
+		set -- "$1" "timeout 60 sh -c 'until $2; do sleep 1; done'" # a reader types more slowly
+		;;
+	admin:kith\ revoke\ east-1*) check "the former hubs may stop" on admin 'grep "may stop now" seeds.out' ;;
 	esac
 	need "$1: $(printf %s "$2" | tr -s '\\\n ' ' ')" on "$1" "$2"
 }
 
-uses() { # LAPTOP HUB HUB
-	on "$1" "kith status && kith -p members state=alive | grep -c 'cloud-[$2$3]' | grep -x 2 &&
-		test \"\$(kith status -v | grep -o '192.0.2.[1-4]:5484' | sort -u | xargs)\" = '192.0.2.$2:5484 192.0.2.$3:5484'"
+uses() { # LAPTOP NUMBER_OF_BOTH_HUBS
+	on "$1" "kith status && kith -p members state=alive | grep -c -E '(east|west)-$2' | grep -x 2 &&
+		seeds=\$(kith status -v | grep -oE '(192.0.2|198.51.100).[12]:5484' | sort -u | xargs) &&
+		test \"\$seeds\" = '192.0.2.$2:5484 198.51.100.$2:5484'"
 }
 both_use() { uses ann "$@" && uses bob "$@"; }
 
@@ -73,7 +79,8 @@ need "this machine has nft (Debian: nftables)" command -v nft
 [ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
 new_host image
 cp "$cache"/packages/*.deb "$work/image/root"
-printf '192.0.2.%s\n' '1 cloud-1' '2 cloud-2' '3 cloud-3' '4 cloud-4' '99 admin' >>"$work/image/etc/hosts"
+printf '%s\n' '192.0.2.1 east-1' '192.0.2.2 east-2' '198.51.100.1 west-1' '198.51.100.2 west-2' \
+	'192.0.2.99 admin' >>"$work/image/etc/hosts"
 # policy-rc.d keeps apt from starting services here.
 need "the image gets systemd, ssh and kith" prepare image '
 	cd /root; printf "APT::Get::Assume-Yes true;\nAPT::Install-Recommends false;\n" >/etc/apt/apt.conf.d/yes
@@ -82,10 +89,13 @@ need "the image gets systemd, ssh and kith" prepare image '
 	ssh-keygen -qt ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/id_ed25519.pub .ssh/authorized_keys
 	echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts'
 
-for number in 1 2 3 4; do need "cloud-$number gets its NAT" cloud_host $number; done
-need "ann gets its NAT" laptop ann 101 20
-need "bob gets its NAT" laptop bob 102 31
-hosts='cloud-1 cloud-2 cloud-3 cloud-4 ann bob admin'
+for number in 1 2; do
+	need "east-$number gets its NAT" cloud_host east-$number 192.0.2.$number 10.0.$number
+	need "west-$number gets its NAT" cloud_host west-$number 198.51.100.$number 10.1.$number
+done
+need "ann gets its NAT" laptop ann 192.0.2.101 20
+need "bob gets its NAT" laptop bob 192.0.2.102 31
+hosts='east-1 east-2 west-1 west-2 ann bob admin'
 for host in $hosts; do
 	new_host "$host" image
 	boot "$host" 99 /lib/systemd/systemd # only admin has no network yet, and takes this number
@@ -97,16 +107,17 @@ for section in 'LAPTOPS AND CLOUD HOSTS' 'OPERATING A PARTIAL MESH'; do
 	eval "$steps"
 done
 
-timed "the laptops use the new hubs" both_use 3 4
-for host in cloud-1 cloud-2 ann; do halt $host KILL; done
+timed "the laptops use the new hubs" both_use 2
+for host in east-1 west-1 ann; do halt $host KILL; done
 boot ann 99 /lib/systemd/systemd
-timed "also after a power cut" both_use 3 4
-timed "all members are healthy" on cloud-3 'kith status --all | grep "^healthy: 4 of 4"'
+timed "also after a power cut" both_use 2
+timed "all members are healthy" on east-2 'kith status --all | grep "^healthy: 4 of 4"'
 check "no laptop has a setting" test -z "$(find "$work/ann/etc/kith/conf.d" "$work/bob/etc/kith/conf.d" -type f)"
 
-eval "$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-networks.7" 'NETWORKS WITHOUT UDP')"
+recipes=$top_srcdir/contrib/networks/README.md
+eval "$(python3 -B "$top_srcdir/tests/lab/examples.py" "$recipes" 'Only port 443 is open')"
 need "ann's router lets only TCP port 443 out" nsenter --net="$work/ann-router.net" nft 'table ip guests {
 	chain forward { type filter hook forward priority 0; policy drop; tcp dport 443 accept; tcp sport 443 accept; }; }'
-timed "ann reaches a hub at port 443" on ann 'kith members name=cloud-3 | grep direct,tcp'
-timed "and the other hub lists it as alive" on cloud-4 'kith -p members name=ann state=alive | grep relayed'
+timed "ann reaches a hub at port 443" on ann 'kith members name=east-2 | grep direct,tcp'
+timed "and the other hub lists it as alive" on west-2 'kith -p members name=ann state=alive | grep relayed'
 done_testing

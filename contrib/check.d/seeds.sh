@@ -1,9 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Runs the two recipes of kith-networks(7) for hosts without fixed seeds, as printed, with the packages
-# under systemd. Avahi is real, and a script stands in for the cloud's command. Every host joins with a
-# ticket whose only seed is dead.
+# Runs the two recipes of contrib/seeds/README.md as printed, with the packages under systemd.
+# Avahi is real, and a script stands in for the cloud's command. Every host joins with a ticket
+# whose only seed is dead.
 #
 # It takes the packages of deb-build.sh if that has run.
 
@@ -14,8 +14,8 @@ seeds_file=/etc/kith/conf.d/seeds.conf
 
 example() { need "$here: $(echo "$2" | head -n 1)" on "$here" "$2"; }
 follow() { # SECTION HOST...
-	steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-networks.7" "$1")
-	need "the page has commands under $1" test -n "$steps"
+	steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/contrib/seeds/README.md" "$1")
+	need "the README has commands under $1" test -n "$steps"
 	shift
 	for here; do
 		eval "$steps"
@@ -72,7 +72,7 @@ for i in 1 2 3; do
 	start "web-$i" "1$i"
 done
 check "a host is alone without the recipe" on web-3 'kith -p members | wc -l | grep -x 1'
-follow 'A LAN WITH DHCP' web-1 web-2 web-3
+follow 'A LAN with DHCP' web-1 web-2 web-3
 timed "the hosts meet" all_meet web 1
 check "kithd runs in the sandbox of its unit" on web-3 '
 	status=/proc/$(systemctl show -P MainPID kithd)/status
@@ -96,7 +96,7 @@ for i in 1 2 3; do
 	new_host "app-$i" image
 	start "app-$i" "4$i"
 done
-follow 'SEEDS FROM AN INVENTORY' app-1 app-2 app-3
+follow 'Seeds from an inventory' app-1 app-2 app-3
 timed "the hosts meet" all_meet app 4
 check "they wait for the dead seed" on app-3 'not kith wait ready --for 100ms'
 timed "and then become ready" on app-3 'kith wait ready --for 1s'

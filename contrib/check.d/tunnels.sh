@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# The recipes of kith-networks(7) for applications across NAT, with the real Nebula and wireguard-go.
+# The tunnels of contrib/networks/README.md, with the real Nebula and wireguard-go.
 # A short run of the comparison with Nebula keeps that benchmark working.
 
 : "${top_srcdir:?}" "${top_builddir:?}"

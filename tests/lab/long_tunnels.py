@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Runs APPLICATIONS ACROSS NAT of kith-networks(7) as printed, with the real Nebula and wireguard-go.
+"""Runs the tunnels of contrib/networks/README.md as printed, with the real Nebula and wireguard-go.
 
 Both homes use the same addresses, and their NATs choose random ports, so no tunnel finds a direct path.
 """
@@ -16,8 +16,8 @@ from lab import BOUND_S, check, run, scene, wait_for
 from networks.wiring import inside, sysctl
 from networks_page import LAPTOPS, PAGE, display, reading
 
-CLOUD = {"cloud-1": "192.0.2.1", "cloud-2": "192.0.2.2"}
-TUNNEL = {"cloud-1": "10.99.0.1", "cloud-2": "10.99.0.2", "ann": "10.99.0.11", "bob": "10.99.0.12"}
+CLOUD = {"east-1": "192.0.2.1", "west-1": "198.51.100.1"}
+TUNNEL = {"east-1": "10.99.0.1", "west-1": "10.99.0.2", "ann": "10.99.0.11", "bob": "10.99.0.12"}
 NEBULA_PORT, WIREGUARD_PORT = 4242, 51820
 LEAVES_WITHIN_S = 30  # the page's half a minute
 FETCH = """address=$(kith -p dns preview.service A | cut -f 4) && test -n "$address" &&
@@ -25,9 +25,9 @@ FETCH = """address=$(kith -p dns preview.service A | cut -f 4) && test -n "$addr
 
 
 def places(lab):
-    cloud = lab.net.cloud("10.0.0.", "192.0.2.")
+    east, west = lab.net.cloud("10.0.0.", "192.0.2."), lab.net.cloud("10.1.0.", "198.51.100.")
     homes = {name: (lab.net.home("192.168.1.", has_random_ports=True), 20) for name in ("ann", "bob")}
-    return {"cloud-1": (cloud, 1), "cloud-2": (cloud, 2), "admin": (cloud, 9), **homes}
+    return {"east-1": (east, 1), "west-1": (west, 1), "admin": (east, 9), **homes}
 
 
 def succeeds(reader, host, command):
@@ -43,10 +43,10 @@ def stop_tunnel(reader, host):
 
 
 def set_up_cluster(reader, omit=()):
-    """Types the page's first example up to the start of the laptops, without the omitted commands."""
-    recipe = reader.steps
+    """Types the page's recipe up to the start of the laptops, for the hubs and without `omit`."""
+    recipe, omit = reader.steps, (*omit, "kith admit east-2", "kith admit west-2")
     reader.steps = [step for step in examples.transcript(PAGE, LAPTOPS) if not step[1].startswith(omit)]
-    reader.read_for_both_laptops(before="kith dns")
+    reader.read_for_both_laptops(before="kith register")
     reader.steps = recipe
     reader.prepare("bob", "mkdir www; echo bob >www/name; python3 -m http.server -d www 3000 &")
 
@@ -83,7 +83,7 @@ def inside_nebula(lab):
         set_up_cluster(reader, omit=("printf", "kith init"))
         reader.read()
         comes_true(reader, "ann uses bob's service", "ann", FETCH)
-        reader.type("cloud-1", "kith status --all", "healthy: 4 of 4 members are healthy\n...")
+        reader.type("east-1", "kith status --all", "healthy: 4 of 4 members are healthy\n...")
 
         stop_tunnel(reader, "bob")
         reader.type("ann", "kith wait 'member bob failed' --for 1m", "")
@@ -92,7 +92,7 @@ def inside_nebula(lab):
 
 
 def start_wireguard(reader, host):
-    """cloud-1 routes the subnet, and is the only peer of the other hosts."""
+    """east-1 routes the subnet, and is the only peer of the other hosts."""
     def peer(name):
         return f"wg set wg0 peer $(wg pubkey <../admin/{name}.key)"
 
@@ -100,12 +100,12 @@ def start_wireguard(reader, host):
     comes_true(reader, f"{host} has its tunnel", host, "wg show wg0")
     reader.prepare(host, f"wg set wg0 private-key ../admin/{host}.key listen-port {WIREGUARD_PORT} && "
                          f"ip address add {TUNNEL[host]}/24 dev wg0 && ip link set wg0 up")
-    if host == "cloud-1":
+    if host == "east-1":
         for name in TUNNEL.keys() - {host}:
             reader.prepare(host, f"{peer(name)} allowed-ips {TUNNEL[name]}")
     else:
-        reader.prepare(host, f"{peer('cloud-1')} allowed-ips 10.99.0.0/24 persistent-keepalive 25 "
-                             f"endpoint {CLOUD['cloud-1']}:{WIREGUARD_PORT}")
+        reader.prepare(host, f"{peer('east-1')} allowed-ips 10.99.0.0/24 persistent-keepalive 25 "
+                             f"endpoint {CLOUD['east-1']}:{WIREGUARD_PORT}")
 
 
 def beside_wireguard(lab):
@@ -125,7 +125,7 @@ def beside_wireguard(lab):
         stop_tunnel(reader, "bob")
         comes_true(reader, "a broken tunnel takes the service out of the answers", "ann",
                    "kith services preview --all | grep ^unreachable", LEAVES_WITHIN_S)
-        reader.type("cloud-2", "kith status --all", "healthy: 4 of 4 members are healthy\n...")
+        reader.type("west-1", "kith status --all", "healthy: 4 of 4 members are healthy\n...")
         start_wireguard(reader, "bob")
         comes_true(reader, "the service returns with the tunnel", "ann", FETCH)
         for host in TUNNEL:

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: ISC
-"""A reader who types the commands of kith-networks(7); for case_networks_page.py and long_tunnels.py.
+"""A reader who types the commands of kith-networks(7) and of contrib/networks/README.md.
 
+case_networks_page.py and long_tunnels.py use it.
 A command must print the lines that the page shows, apart from times. The log has its real output.
 """
 
 import contextlib
 import re
+import textwrap
 from pathlib import Path
 
 import examples
@@ -14,15 +16,16 @@ from agents import SOURCE
 from lab import BOUND_S, becomes_true, check, say
 
 PAGE = SOURCE / "man/kith-networks.7"
+RECIPES = SOURCE / "contrib/networks/README.md"
 LAPTOPS = "LAPTOPS AND CLOUD HOSTS"
-LOOKUP = "kith (dns|members|services|status|ping)"  # repeated, because a reader types more slowly
+LOOKUP = "kith (dns|members|services|status|ping)|promtool"  # repeated, because a reader types more slowly
 STATUS = {"kith ping rome": 1, "kith status": 1}
 
 
 def display(start):
-    """Returns the page's display that begins with this text."""
-    found = re.search(rf"^\.Bd .*\n({re.escape(start)}(?s:.*?))^\.Ed", PAGE.read_text(), re.M)
-    return found[1].replace("\\e", "\\")
+    """Returns the display of the recipes that begins with this text."""
+    displays = map(textwrap.dedent, re.findall(r"(?:^    .*\n)+", RECIPES.read_text(), re.M))
+    return next(text for text in displays if text.startswith(start))
 
 
 def steady(text):
@@ -40,10 +43,11 @@ def is_shown(printed, shown):
 
 
 class Reader:
-    """Has a shell on each host of a section."""
+    """Has a shell on each host of a section of the page, or of a recipe."""
 
     def __init__(self, section):
-        self.steps, self.shells = examples.transcript(PAGE, section), {}
+        is_recipe = f"\n## {section}\n" in RECIPES.read_text()
+        self.steps, self.shells = examples.transcript(RECIPES if is_recipe else PAGE, section), {}
 
     def prepare(self, host, command):
         status, output = self.shells[host].run(command)
