@@ -29,7 +29,7 @@ class User:
                 if key.endswith("SAN_OPTIONS") or key == "LD_LIBRARY_PATH"]
         self.login = ["nsenter", f"--net={host.namespace}",
                       "unshare", "--map-user=1000", "--map-group=1000", f"--wd={self.home}",
-                      "env", "-i", *kept, f"HOME={self.home}",
+                      "env", "-i", *kept, f"HOME={self.home}", f"TMPDIR={self.home}",
                       f"PATH={INSTALLED or '/usr/local/bin'}:/usr/bin:/bin"]
 
     def shell(self, command):
@@ -62,8 +62,10 @@ def admit(laptop, box, command):
 
 
 def follow(lab, laptop, box):
-    init, start, register, lookup, admission = STEPS
-    check("a first command names the trial", "kithd --dev" in laptop.run(f"{KITH} members", 3))
+    init, start, serve, register, lookup, admission = STEPS
+    advice = laptop.run(f"{KITH} members", 3)
+    check("a first command names the trial", "kithd --dev" in advice)
+    check("and --via, for a workstation", "--via root@" in advice)
     created = laptop.run(init.replace("kith", KITH, 1))
     if "export PATH" in created:
         laptop.profile = box.profile = printed(created, "so first")
@@ -71,10 +73,13 @@ def follow(lab, laptop, box):
     check("a first kithd names its cure", "kith init NAME" in box.run("kithd", 71))
     daemon = laptop.spawn(start.split("&")[0])
     laptop.run(start.split("&")[1])
+    laptop.spawn(serve)
     undo = printed(laptop.run(register), "To undo")
     check("DNS has the service", laptop.run(lookup).split()[-1] == lab.hosts[0].address())
     other = admit(laptop, box, admission)
     check("and so has the second machine", box.run(lookup) == laptop.run(lookup))
+    listing = box.run(f"until curl -fs http://{lab.hosts[0].address()}:8080/; do sleep 0.1; done")
+    check("the registered server listens, and offers no file", "<ul>\n</ul>" in listing, listing)
 
     rejoin = printed(box.run("kith leave"), "To rejoin")
     check("a member leaves", other.wait(PATIENCE_S) == 0)
