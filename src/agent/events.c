@@ -117,7 +117,7 @@ static const char *problem_of(const struct kith_node *node, const struct kith_ev
 			 kith_addr_text(&e->addr, addr, sizeof addr), seed_results[e->result]);
 		return buf;
 	case KITH_EVENT_DROPPED:
-		snprintf(buf, size, "dropping packets from %s: see %s in kith-metrics(7)",
+		snprintf(buf, size, "dropping packets from %s: see %s in <kith/stats.h>",
 			 kith_addr_text(&e->addr, addr, sizeof addr), drops[e->dropped]);
 		return buf;
 	case KITH_EVENT_ISOLATED:
