@@ -210,18 +210,21 @@ const struct kith_verb kith_verb_admit = {
 		"A delegated authority's scope supplies the default zone, services and rights.\n"
 		"A host that is admitted again keeps its limits, --external and --days.\n"
 		"With --key, the private key never leaves the new host. Needs no daemon.\n"
-		"With --ssh, it waits 60s, or --timeout, until the host is ready and accepted.\n"
-		"It exits with 3 if ssh fails, 5 if the host stops answering, and 6 if a step\n"
-		"fails. With --json, alone is true if the first host succeeded without a peer.\n"
+		"\n"
+		"With --ssh, the command waits 60s, or --timeout, until the host is ready and\n"
+		"accepted. It exits with 3 if ssh fails, 5 if the host stops answering, and 6 if\n"
+		"a step fails. In JSON, alone is true if the first host succeeded without a peer.\n"
+		"--renewer installs nothing if the host's renewer works for another 400 days.\n"
+		"\n"
 		"--reissue restarts kithd. The host keeps its identity and services, but drops\n"
-		"each seed that neither the authority file nor --seed names. With --days, it\n"
-		"also sets that lifetime, unless this would add less than 1% of it.\n"
-		"--renewer keeps a renewer that works for another 400 days.\n"
-		"--key takes a host that joined with a ticket out of that ticket.\n"
+		"each seed that neither the authority file nor --seed names. With --days, the\n"
+		"certificate also gets that lifetime, unless it would gain less than 1% of it.\n"
+		"\n"
+		"Without --days, a present certificate that lasts longer keeps its expiry date.\n"
+		"After --key, a host that joined with a ticket no longer depends on that ticket.\n"
 		"--absence and --metered set defaults for node.absence and network.metered,\n"
 		"which last until a later file, or a repeat with --ssh, gives others.\n"
-		"With signed hubs, the host drops a --seed once a hub has answered.\n"
-		"Without --days, a present certificate that lasts longer keeps its date.",
+		"In a partial mesh, the host drops a --seed once a signed hub has answered.",
 	.example = "db-1 --ssh root@db-1",
 	.flags = kith_admit_flags,
 	.operands_min = 1,

@@ -9,7 +9,7 @@ enum { TEXT_MAX_LEN = 512 };
 
 static const struct kith_flag kith_drain_flags[] = {
 	{"reason", 'r', "TEXT", "reason, shown to all members; at most 80 bytes"},
-	{"duration", 0, "DUR", "end the drain after 1s to 30d, and not with its program"},
+	{"duration", 0, "DUR", "end it after 1s to 30d, even if the service exits sooner"},
 	{NULL, 0, NULL, NULL},
 };
 

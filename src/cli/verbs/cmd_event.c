@@ -41,8 +41,8 @@ const struct kith_verb kith_verb_event = {
 		"its return, within an hour. Name, payload and filter may have 1024 bytes\n"
 		"together; PAYLOAD - reads standard input. --plain prints the event's id.\n"
 		"To see each member's result, send a query instead. See kith-events(7).\n"
-		"Each host applies --filter to itself. --coalesce also delays a handler's later\n"
-		"events, by up to a second.",
+		"Every member receives the event, and tests --filter against itself. --coalesce\n"
+		"also delays a handler's later events, by up to a second.",
 	.example = "deploy v3 --filter 'web-*'",
 	.flags = flags,
 	.operands_min = 1,

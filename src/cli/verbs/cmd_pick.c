@@ -76,10 +76,11 @@ const struct kith_verb kith_verb_pick = {
 	.name = "pick",
 	.args = "KEY",
 	.synopsis = "map a key to an instance of a service",
-	.help = "Maps KEY to a usable instance of the service --of, by weight, and prints its\n"
-		"address. Hosts that see the same instances pick the same one. If an instance\n"
-		"disappears, only its keys move. This is not a lock: two hosts can briefly see\n"
-		"different instances. -v adds the host and id. Exits with 1 if none is usable.\n"
+	.help = "Maps KEY to an instance in the answer for the service --of, by weight, and\n"
+		"prints its address. Hosts that see the same instances pick the same one. If an\n"
+		"instance disappears, only its keys move. This is not a lock: two hosts can\n"
+		"briefly see different instances. -v adds the host and id. Exits with 1 if the\n"
+		"answer is empty.\n"
 		"An instance without a port gets its keys even if this host cannot reach it.",
 	.example = "--of web user-42",
 	.flags = kith_pick_flags,

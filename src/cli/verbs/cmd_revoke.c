@@ -337,9 +337,9 @@ const struct kith_verb kith_verb_revoke = {
 		"The revocation also removes the member from every list, so you need not forget\n"
 		"it first. If you do not know who last renewed a forgotten host, use the first\n"
 		"authority. With --json, advice names the secrets to replace.\n"
-		"Failed hosts of tickets cause only a warning, if another member answers and no\n"
-		"other host has failed. They get the revocation if they return, but accept the\n"
-		"member as long as they run behind a network cut.",
+		"If the only failed members joined with tickets, and another member answers, the\n"
+		"command succeeds with a warning. Those members get the revocation if they\n"
+		"return, but accept the revoked host as long as they run behind a network cut.",
 	.example = "db-1 --authority prod.authority",
 	.flags = kith_revoke_flags,
 	.operands_min = 1,

@@ -193,8 +193,8 @@ const struct kith_verb kith_verb_tag = {
 	.help = "Changes this host's tags; other members see them within a second. The change\n"
 		"lasts until the host reboots or node.tag is edited; with --persist it\n"
 		"survives both. Prints the change and the command that undoes it.\n"
-		"For a tag of node.tag, unset --persist only ends the override, and is refused\n"
-		"if there is none.",
+		"If node.tag defines the tag, unset --persist only restores the configured value,\n"
+		"and is refused if you have not overridden that value.",
 	.example = "set role=db --persist",
 	.flags = kith_tag_flags,
 	.operands_min = 2,
