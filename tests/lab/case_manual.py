@@ -29,7 +29,7 @@ SOURCE = Path(os.environ.get("top_srcdir", Path(__file__).resolve().parents[2]))
 # and case_deploy.py runs that page's releases behind proxies.
 # case_networks_page.py runs kith-networks(7), behind NAT and firewalls.
 ELSEWHERE = "kith-operations.7", "kith-networks.7"
-PAGES = [SOURCE / "README.md",
+PAGES = [SOURCE / "README.md", SOURCE / "tests/bench/RESULTS.md",
          *(page for page in sorted(SOURCE.glob("man/*.[1-8]")) if page.name not in ELSEWHERE)]
 DEFAULT_HOST = "web-1"
 # The seeds as printed; each replay has its own.
@@ -67,6 +67,7 @@ def until(command):
 SETUP = {
     "README.md": CLUSTER + member("web-3", "b") + WEB
     + [("web-3", "systemctl kill -s KILL kithd"), ("web-1", "kith wait 'member web-3 failed'")],
+    "RESULTS.md": [],
     "kith-admission.7": CLUSTER + ADMIN,
     "kith-api.7": [("web-1", "printf '[http]\\nlisten = 127.0.0.1\\n' >/etc/kith/kith.conf")] + CLUSTER,
     "kith-delegation.7": CLUSTER + member("db-1", "b") + ADMIN + VIA,
