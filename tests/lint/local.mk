@@ -11,6 +11,7 @@ ci_scripts += \
 	%D%/layers.sh \
 	%D%/libraries.sh \
 	%D%/man.sh \
+	%D%/man_budgets.py \
 	%D%/man_words.py \
 	%D%/module_layers.py \
 	%D%/service.sh \

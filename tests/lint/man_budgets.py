@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: ISC
+"""Each page of the manual keeps to its budget of words, so that a new paragraph displaces an old one.
+
+The words are those that mandoc prints. A budget may grow at the cost of another, but the limit stays.
+contrib/HACKING.md lists the other places for a fact. Never squeeze a sentence to fit.
+"""
+
+import os
+import re
+import subprocess
+from pathlib import Path
+from shutil import which
+
+from harness import check, finish, skip_all
+
+MAN = Path(os.environ["top_srcdir"], "man")
+LIMIT_WORDS = 50_000
+BUDGETS_WORDS = {
+    "kith-admission.7": 910,
+    "kith-agent.3": 1130,
+    "kith-api.7": 2030,
+    "kith-client.3": 1230,
+    "kith-consul.7": 2410,
+    "kith-containers.7": 980,
+    "kith-delegation.7": 570,
+    "kith-dns.7": 1110,
+    "kith-events.7": 930,
+    "kith-experiments.7": 1240,
+    "kith-failover.7": 570,
+    "kith-fallacies.7": 370,
+    "kith-filter.7": 630,
+    "kith-install.7": 1040,
+    "kith-intro.7": 1100,
+    "kith-metrics.7": 550,
+    "kith-networks.7": 2220,
+    "kith-operations.7": 2360,
+    "kith-peers.7": 710,
+    "kith-protocol.7": 9140,
+    "kith-quickstart.7": 600,
+    "kith-recovery.7": 900,
+    "kith-scenario.5": 690,
+    "kith-serf.7": 410,
+    "kith-services.5": 1510,
+    "kith-sim.1": 480,
+    "kith-threats.7": 1730,
+    "kith-troubleshooting.7": 1150,
+    "kith-upgrade.7": 290,
+    "kith-view.3": 1040,
+    "kith.1": 4560,
+    "kith.conf.5": 2290,
+    "kithd.8": 1510,
+    "libkith.3": 1310,
+}
+
+
+def count_words(source):
+    printed = subprocess.check_output(["mandoc", "-Tascii"], input=source, encoding="utf-8")
+    return len(re.sub(".\b", "", printed).split())
+
+
+if not which("mandoc"):
+    skip_all("mandoc is missing (Debian: mandoc)")
+sources = {page.name: page.read_text("utf-8") for page in sorted(MAN.glob("*.[1-8]"))}
+check("the pages and the budgets have the same names", sources.keys() == BUDGETS_WORDS.keys(),
+      sources.keys() ^ BUDGETS_WORDS.keys())
+check(f"the budgets add up to less than {LIMIT_WORDS} words", sum(BUDGETS_WORDS.values()) < LIMIT_WORDS,
+      sum(BUDGETS_WORDS.values()))
+for name, source in sources.items():
+    words, budget = count_words(source), BUDGETS_WORDS.get(name, 0)
+    check(f"{name} has at most {budget} words", words <= budget,
+          f"it has {words}; move a fact to the place that contrib/HACKING.md gives it")
+intro = sources["kith-intro.7"]
+check("words count as they are printed",
+      count_words(f'{intro}.Pp\n.\\" a comment\nTwo\n.Sy words .\n') == count_words(intro) + 2)
+finish()
