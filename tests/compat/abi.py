@@ -42,7 +42,8 @@ def macros(text):
 def read_headers(include):
     """Returns the declarations and constants of the public headers, without comments."""
     source = "".join(f"#include <kith/{path.name}>\n" for path in sorted(include.glob("kith/*.h")))
-    output = subprocess.check_output([*CC, "-E", "-dD", f"-I{include}", "-xc", "-"],
+    # In C23, bool would not expand to _Bool, and so would differ from the recorded text.
+    output = subprocess.check_output([*CC, "-std=gnu11", "-E", "-dD", f"-I{include}", "-xc", "-"],
                                      input=source, text=True)
     parts = re.split(r'^# \d+ "(.*)".*\n', output, flags=re.M)
     text = "".join(body for file, body in zip(parts[1::2], parts[2::2]) if file.startswith(str(include)))

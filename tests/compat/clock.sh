@@ -60,7 +60,8 @@ settings() {
 # What newer releases store: a renewal, checks, and a node of Consul's catalog/register.
 stored() { # NAME
 	ask "$1" status --json | jq -c '.. | objects | select(has("certificate_left_s")) | {certificate_not_after}'
-	ask "$1" check --json | jq -cS '.checks[] | {id, kind, target, interval_ms, failures, warn_after}'
+	ask "$1" check --json | jq -cS '.checks[] | {id, kind, target, interval_ms, failures, warn_after} +
+		({codes, contains} | with_entries(select(.value)))'
 	curl -sf --unix-socket "$tmp/$1.sock.http" http://kith/v1/health/service/mail |
 		jq -cS '.[] | {address: .Service.Address, checks: [.Checks[] | {CheckID, Status}]}'
 }

@@ -61,6 +61,8 @@ ask a register slow:1 --check-tcp 1 --check-failures 5 --check-warn-after 2
 ask a override web --weight 7 --tag canary
 ask a drain slow --duration 24h
 ask a register queue:2 --check-tag primary=http://127.0.0.1:2/
+ask a register warm:3 --warm-up 30s --check-http http://127.0.0.1:3/ --check-codes 200-299,401 \
+	--check-contains ready
 ask a renew a -a test.authority --days 500 --external
 catalog_register a '{"Node": "relay", "Address": "192.0.2.25", "Service": {"Service": "mail", "Port": 25},
 	"Check": {"CheckID": "disk", "Status": "warning"}}'
