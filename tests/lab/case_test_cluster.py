@@ -21,7 +21,7 @@ if not which("nft", path=os.environ["PATH"] + ":/usr/sbin"):
 if subprocess.run([*AS_USER, "unshare", "-rn", "true"]).returncode != 0:
     skip_all("it needs user namespaces")
 with tempfile.TemporaryDirectory() as home:
-    Path(home, "partition.sh").write_text(recipe("kith-operations.7", "A test cluster"))
+    Path(home, "partition.sh").write_text(recipe("kith-operations.7", "A TEST CLUSTER"))
     environment = dict(os.environ, HOME=home, TMPDIR=home, PATH=f"{BUILD}:{os.environ['PATH']}")
     # The script's processes have no /proc of their own, which LeakSanitizer would need.
     environment["ASAN_OPTIONS"] = environment.get("ASAN_OPTIONS", "") + ":detect_leaks=0"
