@@ -74,6 +74,12 @@ def other_signer():
     a.kith("authority", "vouch", "site", "--days", "50", "--expel", *ROOT)
     check("neither the signer's former end nor its former right is kept",
           signs(a, "cut", signer="site") == (False, 50))
+    a.kith("authority", "vouch", "brief", "--certificate-days", "30", *ROOT)
+    signs(a, "plain", signer="brief")
+    signs(a, "chosen", "--days", "30", signer="brief")
+    a.kith("authority", "vouch", "brief", "--certificate-days", "365", *ROOT)
+    check("nor is its former limit of days", signs(a, "plain", signer="brief") == (False, 365))
+    check("unless --days has asked for as many", signs(a, "chosen", signer="brief") == (False, 30))
 
 
 def over_ssh():

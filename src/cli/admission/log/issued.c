@@ -264,7 +264,8 @@ static size_t compose(const struct kith_authority_file *authority, const struct 
 		char key[KITH_KEY_TEXT_LEN + 1];
 
 		kith_key_write(w->certificate->identity, key);
-		len += snprintf(out + len, sizeof(key) + sizeof("\t\t00"), "\t%s\t%02x", key, w->certificate->rights);
+		len += snprintf(out + len, sizeof(key) + sizeof("\t\t00\t\t18446744073709551615"),
+				"\t%s\t%02x\t\t%lu", key, w->certificate->rights, w->days);
 	} else if (w->delegation != NULL) {
 		char record[4 * ((KITH_VOUCHING_MAX + 2) / 3) + 1];
 

@@ -4,7 +4,7 @@
  * signed, written before it is given away. `kith issued` checks it and lists it.
  *
  *	# What the authority of prod has signed, in order: kith issued checks and lists it.
- *	1 2026-11-23T05:13:02Z admitted web-1 ID UNTIL ZONE SERVICES [KEY RIGHTS [RECORD]] SIGNATURE
+ *	1 2026-11-23T05:13:02Z admitted web-1 ID UNTIL ZONE SERVICES [KEY RIGHTS [RECORD [DAYS]]] SIGNATURE
  *
  * with a tab between two words. The authority signs each line together with the signature of the
  *one before, so none can be changed, taken out or put in without its key. Lines cut off the end are
@@ -21,7 +21,8 @@ struct kith_issued {
 	struct kith_mid id;
 	uint32_t until; /* unix seconds */
 	bool has_no_subject; /* the id and the date stay empty */
-	const struct kith_certificate *certificate; /* adds its key and rights; or NULL */
+	const struct kith_certificate *certificate; /* adds its key, its rights and `days`; or NULL */
+	unsigned long days; /* the lifetime asked for, before a scope cuts it; 0: it repeats another */
 	const struct kith_vouching_line *delegation; /* adds the record, for its whole scope; or NULL */
 };
 
@@ -34,9 +35,9 @@ enum kith_exit kith_issued_add(struct kith_cli *c, const struct kith_authority_f
 /* Adds the file's list of hubs. The entry has no id, so the index of any release skips it. */
 enum kith_exit kith_issued_add_hubs(struct kith_cli *c, const struct kith_authority_file *authority);
 
-enum { KITH_ISSUED_WORDS = 11 };
+enum { KITH_ISSUED_WORDS = 12 };
 /* Calls fn with the words of each line: number, time, what, name, id, until, zone, services, key,
- * rights in hex, delegation in base64; the last three are empty unless the line records them. The
+ * rights in hex, delegation in base64, days; the last four are empty unless the line records them. The
  * first line that its authority did not sign in this place ends it: CONFIG, after those before it.
  * A signed chain that restarts at 1 is listed too, and also gives CONFIG.
  * `needs` (or NULL) selects among the older entries of a long log. Of the others, only the numbers

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/admission/log/issued.h"
 #include "files/base64.h"
+#include "wire/record.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS, RECORD };
+enum { TIME = 1, WHAT, NAME, ID, UNTIL, ZONE, SERVICES, KEY, RIGHTS, RECORD, DAYS };
 enum { DAY_S = 86400, LOGGING_MAX_S = 30 /* from a signature to its entry */ };
 
 static uint32_t read_time(const char *text)
@@ -36,12 +37,14 @@ static int64_t life_s(const struct kith_certificate *cert)
 	return cert->not_after - (int64_t)(cert->serial / 1000);
 }
 
-/* The log has no options, but --days gives whole days. The spread default of a renewal or of an older
- * release does not, and neither does a certificate that ends with its signer. */
-static unsigned long chosen_days(const struct kith_certificate *cert)
+/* An entry from before 2.1.0 lacks the days, but --days gives whole days, and a spread default does
+ * not. The limit of a delegate gives whole days too, and may have risen with a later delegation. */
+static unsigned long guess_days(const struct kith_signed *log, const struct kith_certificate *cert)
 {
 	const int64_t at_most_s = life_s(cert) + LOGGING_MAX_S;
 
+	if (cert->serial / 1000 < log->delegated_s)
+		return 0;
 	return at_most_s > 0 && at_most_s % DAY_S <= 2 * LOGGING_MAX_S
 		       ? (unsigned long)(at_most_s / DAY_S)
 		       : 0;
@@ -73,7 +76,7 @@ static void add_entry(void *ctx, char *const words[KITH_ISSUED_WORDS])
 		e.delegation.len = 0;
 	e.cert.serial = (uint64_t)read_time(words[TIME]) * 1000;
 	e.cert.not_after = read_time(words[UNTIL]);
-	e.days = chosen_days(&e.cert);
+	e.days = *words[DAYS] != '\0' ? strtoul(words[DAYS], NULL, 10) : guess_days(log, &e.cert);
 	snprintf(e.cert.name, sizeof(e.cert.name), "%s", words[NAME]);
 	snprintf(e.cert.zone, sizeof(e.cert.zone), "%s", words[ZONE]);
 	snprintf(e.cert.roles, sizeof(e.cert.roles), "%s", words[SERVICES]);
@@ -123,6 +126,18 @@ static bool is_needed(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	       bsearch(&id, log->hosts, log->host_count, sizeof(id), by_id) != NULL;
 }
 
+static uint32_t last_delegated_s(const struct kith_authority_file *file)
+{
+	struct kith_record_head h;
+	uint32_t last_s = 0;
+
+	for (unsigned i = 0; i < file->vouching_count; i++)
+		if (kith_record_read(file->vouchings[i].bytes, file->vouchings[i].len, &h) == 0 &&
+		    h.seq > last_s)
+			last_s = h.seq; /* the second of signing */
+	return last_s;
+}
+
 enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,
 				struct kith_signed *log)
 {
@@ -137,7 +152,7 @@ enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_auth
 	enum kith_exit got;
 	size_t kept = 0;
 
-	*log = (struct kith_signed){.host_count = count};
+	*log = (struct kith_signed){.host_count = count, .delegated_s = last_delegated_s(file)};
 	if (hosts != NULL && (log->hosts = calloc(count + 1, sizeof(*hosts))) != NULL) {
 		memcpy(log->hosts, hosts, count * sizeof(*hosts));
 		qsort(log->hosts, count, sizeof(*hosts), by_id);

@@ -33,6 +33,7 @@ struct kith_signed {
 	struct kith_signed_entry *all; /* owned; sorted by id */
 	size_t count, room;
 	bool is_short_of_memory, is_damaged;
+	uint32_t delegated_s; /* when the file's newest delegation was signed; 0 for a root */
 	char hubs[KITH_HUB_TEXT_MAX + 1]; /* the last logged list, or "" */
 	size_t hubs_number;		  /* the count of entries before that list */
 	struct kith_mid *hosts;		  /* sorted; only during kith_signed_read_hosts() */

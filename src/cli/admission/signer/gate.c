@@ -150,14 +150,15 @@ static enum kith_exit check_new_file(struct kith_cli *c, const struct kith_signe
 static enum kith_exit sign_certificate(struct kith_cli *c,
 				       const struct kith_authority_file *authority,
 				       struct kith_certificate *cert, bool is_renewal,
-				       struct kith_idfile *f)
+				       unsigned long days, struct kith_idfile *f)
 {
 	struct kith_issued entry = {.what = is_renewal ? "renewed" : "admitted",
 				    .name = cert->name,
 				    .zone = cert->zone,
 				    .services = cert->roles,
 				    .until = cert->not_after,
-				    .certificate = cert};
+				    .certificate = cert,
+				    .days = days};
 	uint8_t bytes[KITH_CERTIFICATE_MAX];
 	size_t len = sizeof(bytes);
 	struct kith_identity key;
@@ -227,9 +228,17 @@ static enum kith_exit fit_certificate(struct kith_cli *c, const struct kith_sign
 	return got == KITH_EXIT_YES ? kith_gate_check_scope(c, s, cert) : got;
 }
 
+static unsigned long asked_days(const struct kith_admit *m)
+{
+	if (m->not_after != 0)
+		return 0;
+	return m->days != KITH_ADMIT_DAYS_ANY ? m->days : KITH_ADMIT_DAYS_MAX;
+}
+
 enum kith_exit kith_gate_certify(struct kith_cli *c, const struct kith_signer *s,
 				 const struct kith_admit *m, bool gives_keys, struct kith_idfile *f)
 {
+	unsigned long days = asked_days(m);
 	struct kith_certificate cert;
 	enum kith_exit got = kith_admit_fill(c, m, &cert);
 
@@ -238,13 +247,16 @@ enum kith_exit kith_gate_certify(struct kith_cli *c, const struct kith_signer *s
 	if (got == KITH_EXIT_YES)
 		got = kith_gate_check_host(c, s, m, NULL);
 	if (m->days == KITH_ADMIT_DAYS_ANY && m->not_after == 0 &&
-	    (m->is_renewal || s->chain.is_pool))
+	    (m->is_renewal || s->chain.is_pool)) {
 		set_renewed_end(s, m, &cert);
+		days = 0;
+	}
 	if (got == KITH_EXIT_YES)
 		got = fit_certificate(c, s, &cert);
 	if (got == KITH_EXIT_YES && gives_keys)
 		got = check_new_file(c, s);
-	return got == KITH_EXIT_YES ? sign_certificate(c, s->file, &cert, m->is_renewal, f) : got;
+	return got == KITH_EXIT_YES ? sign_certificate(c, s->file, &cert, m->is_renewal, days, f)
+				    : got;
 }
 
 enum kith_exit kith_gate_certify_founder(struct kith_cli *c, const struct kith_authority_file *root,
@@ -253,7 +265,8 @@ enum kith_exit kith_gate_certify_founder(struct kith_cli *c, const struct kith_a
 	struct kith_certificate cert;
 	const enum kith_exit got = kith_admit_fill(c, m, &cert);
 
-	return got == KITH_EXIT_YES ? sign_certificate(c, root, &cert, false, f) : got;
+	return got == KITH_EXIT_YES ? sign_certificate(c, root, &cert, false, asked_days(m), f)
+				    : got;
 }
 
 /* --- delegations and revocations --- */
