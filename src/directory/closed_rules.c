@@ -50,7 +50,7 @@ bool kith_port_is_settling(const struct kith_port_tests *t, unsigned facts)
 {
 	if (t->misses == 0)
 		return t->is_urgent || (t->facts != 0 && (facts & ~t->facts & EXCUSES) != 0);
-	return t->is_urgent || (t->facts & ~facts & EXCUSES) != 0 ||
+	return t->is_urgent || t->is_outdated || (t->facts & ~facts & EXCUSES) != 0 ||
 	       (kith_port_misses_left(t, facts) > 0 && kith_port_is_backed(t, facts));
 }
 
@@ -133,5 +133,6 @@ void kith_port_record(struct kith_port_tests *t, unsigned facts, const struct ki
 	t->excuses = is_open ? 0 : (misses > 0 ? t->excuses : EXCUSES) & facts;
 	t->misses = is_open ? 0 : (uint8_t)(misses + (misses < LATER_MISSES));
 	t->facts = (uint16_t)facts;
+	t->is_outdated = false;
 	t->is_urgent &= !is_open && kith_port_misses_left(t, facts) > 0;
 }
