@@ -35,7 +35,7 @@ check "a far member of a converted mesh regains its NAT mark after a move" \
 	"$sim" swarm --clear --partial --no-udp --convert --seed 2030
 check "ten seeds hold through a conversion" "$sim" swarm --clear --convert --seed 1 --count 10
 check "an office of a converted mesh brings its keys to a hub" "$sim" swarm --clear --partial --convert --seed 187
-for seed in 39 44 49 55 138 172 210 213 297 672 2044 2207 2568; do
+for seed in 39 44 49 55 138 172 210 213 297 672 2044 2207 2568 27011101; do
 	check "seed $seed of a partial mesh holds" "$sim" swarm --clear --partial --seed $seed
 done
 check "a first probe in a partial mesh allows for a far zone" "$sim" swarm --clear --partial --seed 27010649
