@@ -3,6 +3,7 @@
 
 #include "base/date.h"
 #include "base/text.h"
+#include "cli/admission/file/vouch.h"
 #include "cli/admission/log/issued.h"
 #include "files/base64.h"
 #include "wire/record.h"
@@ -38,12 +39,12 @@ static int64_t life_s(const struct kith_certificate *cert)
 }
 
 /* An entry from before 2.1.0 lacks the days, but --days gives whole days, and a spread default does
- * not. The limit of a delegate gives whole days too, and may have risen with a later delegation. */
+ * not. A delegate's limit gives whole days too, and is known only since its last delegation. */
 static unsigned long guess_days(const struct kith_signed *log, const struct kith_certificate *cert)
 {
 	const int64_t at_most_s = life_s(cert) + LOGGING_MAX_S;
 
-	if (cert->serial / 1000 < log->delegated_s)
+	if (cert->serial / 1000 < log->delegated_s || at_most_s >= log->limit_s)
 		return 0;
 	return at_most_s > 0 && at_most_s % DAY_S <= 2 * LOGGING_MAX_S
 		       ? (unsigned long)(at_most_s / DAY_S)
@@ -126,16 +127,22 @@ static bool is_needed(void *ctx, char *const words[KITH_ISSUED_WORDS])
 	       bsearch(&id, log->hosts, log->host_count, sizeof(id), by_id) != NULL;
 }
 
-static uint32_t last_delegated_s(const struct kith_authority_file *file)
+static void read_delegations(const struct kith_authority_file *file, struct kith_signed *log)
 {
 	struct kith_record_head h;
-	uint32_t last_s = 0;
+	struct kith_vouching v;
 
-	for (unsigned i = 0; i < file->vouching_count; i++)
-		if (kith_record_read(file->vouchings[i].bytes, file->vouchings[i].len, &h) == 0 &&
-		    h.seq > last_s)
-			last_s = h.seq; /* the second of signing */
-	return last_s;
+	log->limit_s = INT64_MAX;
+	for (unsigned i = 0; i < file->vouching_count; i++) {
+		const struct kith_vouching_line *line = &file->vouchings[i];
+
+		if (kith_record_read(line->bytes, line->len, &h) != 0 || !kith_vouch_read(line, &v))
+			continue;
+		if (h.seq > log->delegated_s)
+			log->delegated_s = h.seq; /* the second of signing */
+		if (v.hours != 0 && v.hours * INT64_C(3600) < log->limit_s)
+			log->limit_s = v.hours * INT64_C(3600);
+	}
 }
 
 enum kith_exit kith_signed_read(struct kith_cli *c, const struct kith_authority_file *file,
@@ -152,7 +159,8 @@ enum kith_exit kith_signed_read_hosts(struct kith_cli *c, const struct kith_auth
 	enum kith_exit got;
 	size_t kept = 0;
 
-	*log = (struct kith_signed){.host_count = count, .delegated_s = last_delegated_s(file)};
+	*log = (struct kith_signed){.host_count = count};
+	read_delegations(file, log);
 	if (hosts != NULL && (log->hosts = calloc(count + 1, sizeof(*hosts))) != NULL) {
 		memcpy(log->hosts, hosts, count * sizeof(*hosts));
 		qsort(log->hosts, count, sizeof(*hosts), by_id);

@@ -34,6 +34,7 @@ struct kith_signed {
 	size_t count, room;
 	bool is_short_of_memory, is_damaged;
 	uint32_t delegated_s; /* when the file's newest delegation was signed; 0 for a root */
+	int64_t limit_s;      /* the longest lifetime that its delegations allow */
 	char hubs[KITH_HUB_TEXT_MAX + 1]; /* the last logged list, or "" */
 	size_t hubs_number;		  /* the count of entries before that list */
 	struct kith_mid *hosts;		  /* sorted; only during kith_signed_read_hosts() */
