@@ -50,8 +50,10 @@ bool kith_port_is_settling(const struct kith_port_tests *t, unsigned facts)
 {
 	if (t->misses == 0)
 		return t->is_urgent || (t->facts != 0 && (facts & ~t->facts & EXCUSES) != 0);
-	return t->is_urgent || t->is_outdated || (t->facts & ~facts & EXCUSES) != 0 ||
-	       (kith_port_misses_left(t, facts) > 0 && kith_port_is_backed(t, facts));
+	return t->is_urgent || (t->facts & ~facts & EXCUSES) != 0 ||
+	       ((kith_port_misses_left(t, facts) > 0 ||
+		 (t->is_outdated && !has(facts, KITH_PORT_IS_GOSSIP))) &&
+		kith_port_is_backed(t, facts));
 }
 
 bool kith_port_is_routine(const struct kith_port_tests *t, unsigned facts)

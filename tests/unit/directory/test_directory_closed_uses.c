@@ -18,6 +18,25 @@ static void a_connection_of_a_program_spares_the_test(void **)
 	assert_int_equal(tests[2][SERVICE], 1);
 }
 
+static void a_recovery_repeats_no_test_that_closes_nothing(void **)
+{
+	unsigned before;
+
+	drop_all(H1);
+	state_socket(ALL, NULL);
+	set_results(ALL & ~H1, KITH_DIAL_ACCEPTED, KITH_DIAL_REFUSED);
+	(void)answer_after_s(700);
+	before = tests[1][GOSSIP] + tests[2][SERVICE];
+	assert_true(tests[1][GOSSIP] > 0 && tests[2][SERVICE] > 0);
+	for (int i = 0; i < 10; i++) {
+		web[1].health = web[2].health =
+			i % 2 ? KITH_SERVICE_PASSING : KITH_SERVICE_CRITICAL;
+		settle();
+		run_s(10);
+	}
+	assert_in_range(tests[1][GOSSIP] + tests[2][SERVICE], before, before + 2);
+}
+
 static void a_port_in_use_is_tested_if_a_call_hangs(void **)
 {
 	(void)answer();
@@ -74,6 +93,7 @@ int main(void)
 {
 	const struct CMUnitTest all[] = {
 		TEST(a_connection_of_a_program_spares_the_test),
+		TEST(a_recovery_repeats_no_test_that_closes_nothing),
 		TEST(a_port_in_use_is_tested_if_a_call_hangs),
 		TEST(ports_in_use_are_tested_beside_a_miss),
 		TEST(and_also_beside_a_miss_of_an_own_port),
