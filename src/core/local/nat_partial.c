@@ -5,7 +5,7 @@
  *
  *	a seed sees a foreign address -> ASKING -> CALLED: the address is added; else RESTING
  *	a caller has dialled a seed's address -> CHECKING: it is added if it leads back
- *	an ack names another source address -> a review
+ *	an ack names another source address, or an expired one again -> a review
  */
 #include "base/addr.h"
 #include "core/local/join.h"
@@ -22,11 +22,15 @@ static const kith_us review_gap_us = 600 * KITH_SECOND, metered_gap_us = 3600 * 
 static void on_seen(struct kith_node *n, const struct kith_stream *s, const struct kith_addr *seen)
 {
 	const struct kith_addr *finder = &n->nat->finder.seed;
+	const struct kith_nat_witness *w = kith_nat_find_witness(n->nat, &s->peer);
+	const bool has_returned = kith_addr_eq(seen, &n->nat->facts.outer) &&
+				  (w == NULL || !kith_addr_eq(seen, &w->outer));
 
 	if (!kith_nat_is_outside(n) || !kith_join_is_seed_address(n, finder) ||
 	    kith_addr_eq(&s->addr, finder))
-		kith_nat_add_witness(
-			n, s, (struct kith_nat_witness){s->peer, s->addr, .outer = *seen}, false);
+		kith_nat_add_witness(n, s,
+				     (struct kith_nat_witness){s->peer, s->addr, .outer = *seen},
+				     has_returned);
 }
 
 /* A call from the internet to a private address has passed a NAT. */
@@ -73,9 +77,8 @@ void kith_nat_on_source(struct kith_node *n, struct kith_addr source)
 {
 	struct kith_nat *t = n->nat;
 
-	if (kith_mesh_is_partial(n) && kith_nat_is_outside(n) &&
-	    source.family == t->facts.outer.family &&
-	    !kith_addr_same_host(&source, &t->facts.outer))
+	if (kith_mesh_is_partial(n) && source.family == t->facts.outer.family &&
+	    kith_addr_same_host(&source, &t->facts.outer) != kith_nat_is_outside(n))
 		(void)kith_nat_doubt(n, &t->gossip_doubt, doubt_life_us);
 }
 
@@ -85,7 +88,7 @@ static void on_period(struct kith_node *n)
 		kith_mesh_is_metered(n, n->own->peer) ? metered_gap_us : review_gap_us;
 
 	kith_addresses_publish(n); /* the mesh may just have been full, or the address may expire */
-	if (n->nat->state == KITH_NAT_IDLE && kith_nat_is_outside(n) &&
+	if (n->nat->state == (kith_nat_is_outside(n) ? KITH_NAT_IDLE : KITH_NAT_RESTING) &&
 	    kith_nat_take_new_review(n, &n->nat->gossip_doubt, gap_us))
 		kith_nat_sync_with_seed(n);
 }

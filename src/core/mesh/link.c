@@ -4,6 +4,7 @@
 
 #include "core/members/silence.h"
 #include "core/members/trace.h"
+#include <string.h>
 
 /* Returns the state after an event. An event that is not listed for a state changes nothing. */
 static enum kith_link_state next_state(enum kith_link_state state, enum kith_link_event event)
@@ -169,6 +170,8 @@ void kith_mesh_resume_path(struct kith_node *n, const struct kith_peer *p)
 
 /* --- source addresses ------------------------------------------------------------------------ */
 
+enum { MOVING_PERIODS = 10 }; /* several acks report a move, because some may be lost */
+
 bool kith_mesh_is_translated(const struct kith_node *n, const struct kith_peer *p)
 {
 	return n->mesh->is_partial && kith_mesh_link(n, p)->source.family != 0 &&
@@ -187,6 +190,21 @@ const struct kith_addr *kith_mesh_destination(const struct kith_node *n, const s
 	if (kith_mesh_is_translated(n, p) && !is_source_old(n, p))
 		return &kith_mesh_link(n, p)->source;
 	return advertised;
+}
+
+/* A source that no longer counts keeps its IP address. */
+void kith_mesh_note_move(struct kith_node *n, const struct kith_peer *p,
+			 const struct kith_addr *from)
+{
+	struct kith_mesh_link *l = kith_mesh_link(n, p);
+
+	if (l->source.port != 0 && memcmp(l->source.ip, from->ip, sizeof(from->ip)) != 0)
+		l->moving_until = n->now + MOVING_PERIODS * n->timing.period;
+}
+
+bool kith_mesh_has_moved(const struct kith_node *n, const struct kith_peer *p)
+{
+	return n->mesh->is_partial && n->now < kith_mesh_link(n, p)->moving_until;
 }
 
 bool kith_mesh_is_quiet(const struct kith_node *n, const struct kith_peer *p)
