@@ -5,6 +5,7 @@
 
 #include "story/mesh.h"
 
+#include "sim/world/hubs.h"
 #include "sim/world/offers.h"
 
 enum { EAST = 1, WEST, HOME, SEEDS_EACH = 20 };
@@ -142,6 +143,23 @@ static inline void restart_from_snapshot(struct cluster *c, uint32_t i)
 {
 	cluster_keep(c, i);
 	mesh_start(c, i);
+}
+
+static inline uint64_t streams_of(struct cluster *c, uint32_t i)
+{
+	return cluster_node(c, i)->stats.streams_opened;
+}
+
+static inline struct cluster *with_server(uint32_t hubs, bool is_metered)
+{
+	struct cluster *c = with_seeds(true, hubs, hubs + 1);
+
+	put_in_cloud(c, hubs, EAST);
+	cluster_meter(c, hubs, is_metered);
+	start_rest(c);
+	wait_addresses(c, hubs, BOTH);
+	cluster_run(c, 100 * S);
+	return c;
 }
 
 static inline struct cluster *with_two_clouds(bool is_partial)

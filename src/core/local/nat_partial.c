@@ -22,15 +22,14 @@ static const kith_us review_gap_us = 600 * KITH_SECOND, metered_gap_us = 3600 * 
 static void on_seen(struct kith_node *n, const struct kith_stream *s, const struct kith_addr *seen)
 {
 	const struct kith_addr *finder = &n->nat->finder.seed;
-	const struct kith_nat_witness *w = kith_nat_find_witness(n->nat, &s->peer);
-	const bool has_returned = kith_addr_eq(seen, &n->nat->facts.outer) &&
-				  (w == NULL || !kith_addr_eq(seen, &w->outer));
 
+	/* The expired address is back, so the failed tests of another one no longer count. */
+	if (s->id == n->nat->review_stream && kith_addr_eq(seen, &n->nat->facts.outer))
+		kith_nat_dismiss_all(n);
 	if (!kith_nat_is_outside(n) || !kith_join_is_seed_address(n, finder) ||
 	    kith_addr_eq(&s->addr, finder))
-		kith_nat_add_witness(n, s,
-				     (struct kith_nat_witness){s->peer, s->addr, .outer = *seen},
-				     has_returned);
+		kith_nat_add_witness(
+			n, s, (struct kith_nat_witness){s->peer, s->addr, .outer = *seen}, false);
 }
 
 /* A call from the internet to a private address has passed a NAT. */

@@ -154,6 +154,17 @@ static kith_us next_rest_us(const struct kith_node *n)
 		       : kith_us_max(REST_GROWTH * last_us, branch_rest_us);
 }
 
+/* No ack reports the return to an address that is still advertised, so a test precedes its end. */
+static kith_us before_expiry_us(const struct kith_node *n)
+{
+	const kith_us denied_at = n->nat->facts.denied_at;
+	const kith_us left_us = denied_at != KITH_NEVER && kith_nat_is_outside(n)
+					? denied_at + KITH_DENIAL_US - first_rest_us - n->now
+					: 0;
+
+	return left_us > 0 ? left_us : KITH_NEVER;
+}
+
 void kith_nat_rest(struct kith_node *n)
 {
 	struct kith_nat *t = n->nat;
@@ -166,7 +177,8 @@ void kith_nat_rest(struct kith_node *n)
 	memmove(t->witnesses, t->witnesses + 1, (t->witness_count - 1U) * sizeof(first));
 	t->witnesses[t->witness_count - 1] = first;
 	t->rest_us = kith_us_min(next_rest_us(n), longest_rest_us);
-	kith_nat_enter(n, KITH_NAT_RESTING, kith_timer_jittered(n, t->rest_us));
+	kith_nat_enter(n, KITH_NAT_RESTING,
+		       kith_us_min(kith_timer_jittered(n, t->rest_us), before_expiry_us(n)));
 }
 
 void kith_nat_fail(struct kith_node *n)
