@@ -124,7 +124,7 @@ need "one command admits a host under systemd" on admin '
 	kith admit systemd --ssh ops@systemd --renewer 2>log || { cat log; false; }; not grep scheduled log'
 need "and under OpenRC, where no renewal is scheduled" on admin '
 	kith admit openrc --ssh ops@openrc --renewer 2>log || { cat log; false; }; grep "nothing is scheduled" log'
-grep -ho '/usr/share/[^ ]*' "$top_srcdir"/man/*.[1578] >"$work/systemd/root/paths"
+grep -ho '/usr/share/[^] ]*' "$top_srcdir"/man/*.[1578] >"$work/systemd/root/paths"
 check "the files that the manual names are installed" on systemd 'ls $(sed s,/usr,/usr/local, paths)'
 { echo '[Service]' && grep -h '^ExecStart=kith' "$top_srcdir/man/kith-dns.7"; } >"$work/systemd/root/x.service"
 check "the manual's units find kith" on systemd 'systemd-analyze verify ./x.service'
