@@ -30,7 +30,7 @@ CONF
 }
 
 build_images() {
-	commands DESCRIPTION | follow && mkdir -p app/root web && mkdir -m 1777 app/root/tmp &&
+	commands 'CONTAINERS AS MEMBERS' | follow && mkdir -p app/root web && mkdir -m 1777 app/root/tmp &&
 		cc -static -o app/root/webd "$top_srcdir/tests/install/webd.c" &&
 		printf 'FROM scratch\nCOPY root /\nUSER 1000:1000\nENTRYPOINT ["/webd"]\n' >app/Containerfile &&
 		grep -E '^(FROM|COPY|ENTRYPOINT) ' "$page" >web/Containerfile &&
