@@ -5,6 +5,7 @@
 # The image is BusyBox, so no registry is asked.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
+: "${tap_failed:?}"
 programs=$top_srcdir/build-check-docker
 page=$top_srcdir/man/kith-containers.7
 
