@@ -74,6 +74,9 @@ def no_route_shows_a_secret_without_the_token(d):
 def all_else_needs_no_token(d):
     d.configure()
     d.ask("/kith/v1/history")
+    # A check gains keys with its first result.
+    until(lambda: all(check["output"] != "not checked yet" for check in d.json(CHECKS)["checks"]
+                      if check["kind"] != "ttl"))
     for shown, whole in zip(d.json(CHECKS)["checks"], json.loads(d.ask(CHECKS, BEARER))["checks"]):
         hidden = {"headers", "body", "notes", *(["target"] if whole["kind"] in ("http", "exec") else [])}
         assert set(shown) == set(whole) - hidden, (shown, whole)
