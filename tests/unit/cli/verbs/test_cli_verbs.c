@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-/* No line is wider than a terminal of 80 columns. */
+/* No line is wider than a terminal of 80 columns. One blank line may separate paragraphs. */
 static void assert_fits(const char *text)
 {
 	while (*text != '\0') {
@@ -15,6 +15,7 @@ static void assert_fits(const char *text)
 
 		assert_in_range(len, 1, 80);
 		text += len + (text[len] == '\n');
+		text += text[0] == '\n' && text[1] != '\0';
 	}
 }
 
