@@ -23,7 +23,8 @@ AS_INSTALLED = f"""
     apt() {{ test "$*" = 'install prometheus' && rm -f /etc/prometheus && mkdir /etc/prometheus; }}
     systemctl() {{
         test "$*" = 'restart prometheus' || {{ command systemctl "$@"; return; }}
-        prometheus --config.file=/etc/prometheus/prometheus.yml >prometheus.log 2>&1 &
+        prometheus --config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=metrics \\
+            >prometheus.log 2>&1 &
     }}"""
 
 
