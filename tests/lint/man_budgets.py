@@ -41,7 +41,7 @@ BUDGETS_WORDS = {
     "kith-recovery.7": 900,
     "kith-scenario.5": 690,
     "kith-serf.7": 410,
-    "kith-services.5": 1510,
+    "kith-services.5": 1530,
     "kith-sim.1": 480,
     "kith-threats.7": 1730,
     "kith-troubleshooting.7": 1150,

@@ -28,6 +28,51 @@ static void a_test_from_before_the_loss_of_the_socket_overrules_nothing(void **s
 	assert_int_equal(answer(), ALL & ~H1 & ~H2);
 }
 
+/* Host 1 gets UDP through a redirect, so it refuses TCP like a server that never started. */
+static void a_sign_of_udp_keeps_a_port_without_a_socket(void **state)
+{
+	static const struct {
+		const char *sibling, *tags;
+		bool stays;
+	} rows[] = {{"tcp", "", false},
+		    {"udp", "", true},
+		    {"both", "", true},
+		    {"tcp", "\x92\xa2v2\xa3UDP", true},
+		    {"tcp", "\x91\xa4udpx", false}};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		tear_down(state);
+		set_up_closed(state);
+		results[1][SERVICE] = KITH_DIAL_REFUSED;
+		web[1].tags = bytes(rows[i].tags);
+		state_socket(H1, NULL);
+		state_socket(H2, rows[i].sibling);
+		for (int hours = 0; hours < 3; hours++) {
+			assert_int_equal(answer_after_s(20), rows[i].stays ? ALL : ALL & ~H1);
+			run_s(3000);
+		}
+		state_socket(H1, "tcp");
+		assert_int_equal(answer_after_s(20), ALL & ~H1);
+	}
+}
+
+/* Neither its check nor its owner notices the restart. */
+static void a_server_that_restarts_during_its_tests_returns_soon(void **state)
+{
+	static const int down_s[] = {5, 12}, back_s[] = {11, 23};
+
+	for (size_t i = 0; i < sizeof(down_s) / sizeof(*down_s); i++) {
+		tear_down(state);
+		set_up_closed(state);
+		results[1][SERVICE] = KITH_DIAL_REFUSED;
+		assert_int_equal(answer_after_s(down_s[i]), ALL & ~H1);
+		results[1][SERVICE] = KITH_DIAL_ACCEPTED;
+		assert_int_equal(answer_after_s(back_s[i] - down_s[i]), ALL);
+		run_s(30 - back_s[i]);
+		assert_in_range(tests[1][SERVICE], 3, 4); /* ufw limit allows five */
+	}
+}
+
 static void an_empty_answer_waits_for_that_test(void **state)
 {
 	(void)state;
@@ -262,6 +307,8 @@ int main(void)
 	const struct CMUnitTest all[] = {
 		TEST(an_accepted_test_overrules_the_owner),
 		TEST(a_test_from_before_the_loss_of_the_socket_overrules_nothing),
+		TEST(a_sign_of_udp_keeps_a_port_without_a_socket),
+		TEST(a_server_that_restarts_during_its_tests_returns_soon),
 		TEST(an_empty_answer_waits_for_that_test),
 		TEST(a_server_that_has_gone_keeps_its_name_but_ends_no_wait),
 		TEST(picks_and_waits_omit_it_only_on_a_host_without_an_instance),
