@@ -123,7 +123,7 @@ bool kith_listening_mark(struct kith_bytes *meta, uint8_t *room, size_t size, co
 	struct kith_wr w;
 
 	kith_wr_init(&w, added, sizeof(added));
-	put_short_text(&w, "kith-socket");
+	put_short_text(&w, KITH_SOCKET_KEY);
 	put_short_text(&w, word);
 	if (adds_fail_open) {
 		put_short_text(&w, "kith-fail-open");

@@ -6,16 +6,18 @@
 #include "sim/world/mirror.h"
 #include "sim/world/offers.h"
 
+#include <kith/tags.h>
 #include <string.h>
 
 enum { SEED, OBSERVER, OWNER, HOSTS = 4 };
 
-static uint32_t reported[KITH_SERVICE_REMOVED + 1];
+static uint32_t reported[KITH_SERVICE_REMOVED + 1], socket_changes;
 
 static void count_event(void *, struct cluster_node *n, const struct kith_event *e)
 {
 	if (n->index == OBSERVER && e->kind == KITH_EVENT_SERVICE)
 		reported[e->change]++;
+	socket_changes += n->index == OBSERVER && e->only_socket_changed;
 }
 
 /* Claims these events since the last claim. */
@@ -184,6 +186,37 @@ static void changes_in_a_quarantine_wait_for_its_end(void **)
 	cluster_free(&c);
 }
 
+static void an_event_shows_that_only_the_socket_changed(void **)
+{
+	static const struct {
+		uint16_t port;
+		const char *meta[3];
+		bool is_of_socket;
+	} steps[] = {{80, {"kith-socket=tcp"}, true},	      {80, {"kith-socket=both"}, true},
+		     {80, {"kith-socket=none"}, false},	      {80, {"kith-socket=tcp"}, false},
+		     {80, {"kith-socket=udp", "v=1"}, false}, {80, {"v=1"}, true},
+		     {80, {"v=2", "kith-socket=tcp"}, false}, {80, {"w=2"}, false},
+		     {80, {"kith-socket=tcp"}, false},	      {81, {"kith-socket=udp"}, false}};
+	struct cluster *c = with_two_services();
+	uint8_t meta[KITH_TAGS_MAX];
+
+	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+		struct kith_service_def def = {.name = "web", .port = steps[i].port, .weight = 1};
+
+		def.meta = (struct kith_bytes){meta, sizeof(meta)};
+		assert_int_equal(kith_tags_encode(steps[i].meta, meta, &def.meta.len), 0);
+		socket_changes = 0;
+		assert_int_equal(kith_node_service_put(cluster_node(c, OWNER),
+						       cluster_clock(c, OWNER), &def),
+				 0);
+		process_tick(&c->nodes[OWNER]);
+		cluster_run(c, 2 * S); /* the owner publishes one change a second */
+		expect_events(0, 1, 0);
+		assert_int_equal(socket_changes, steps[i].is_of_socket);
+	}
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -193,6 +226,7 @@ int main(void)
 		cmocka_unit_test(a_leave_removes_the_services),
 		cmocka_unit_test(a_forgotten_member_loses_its_services),
 		cmocka_unit_test(restored_services_of_a_failed_member_are_added_at_its_return),
+		cmocka_unit_test(an_event_shows_that_only_the_socket_changed),
 		cmocka_unit_test(changes_in_a_quarantine_wait_for_its_end),
 	};
 
