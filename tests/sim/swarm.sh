@@ -62,6 +62,7 @@ check "a branch finds a member gone whose leave all others forgot" "$sim" swarm 
 check "no event crosses a hub that has forgotten its origin" "$sim" swarm --clear --partial --seed 15760165
 check "a renewed host takes back a member that it was probing" "$sim" swarm --clear --partial --seed 15760291
 check "suspicions expire if the hubs still reach their target" "$sim" swarm --clear --life --partial --seed 15760854
+check "one sync causes a refutation and a new address" "$sim" swarm --clear --partial --seed 27040309
 check "a site that lost power fetches its missed events without waiting for digests" \
 	"$sim" run --clear --seed 102 "$top_srcdir/tests/scenario/thin_link.scn"
 check "a starved host finds a killed daemon behind its killed successor" \

@@ -200,13 +200,20 @@ static void check_number(struct checker *k, uint32_t host, const struct kith_mem
 		       m->epoch, m->seq, h->top_epoch, h->top_seq);
 }
 
+void checker_refuted(struct checker *k, uint32_t host)
+{
+	struct host *h = &k->hosts[host];
+	struct kith_member m = {.status = KITH_STATUS_ALIVE, .epoch = h->epoch, .seq = ++h->seq};
+
+	ledger_enter(&k->ledger, host, h->lives, &m, h->digest);
+}
+
 void checker_own(struct checker *k, uint32_t host, const struct kith_member *self)
 {
 	struct host *h = &k->hosts[host];
 	uint64_t digest;
 
-	/* Whether a number keeps its content is for the walks to see: here it would be hashed at each
-	 * input. */
+	/* The walks check that a number keeps its content, which spares a hash at each input. */
 	if (self->seq == 0 || (self->epoch == h->epoch && self->seq == h->seq))
 		return;
 	digest = ledger_digest(self);
@@ -379,13 +386,6 @@ static void check_record(struct checker *k, uint32_t host, uint32_t who,
 		       who, kith_status_name(m->status), m->epoch, m->seq);
 }
 
-static bool is_twice(struct checker *k, uint32_t who, const struct kith_member *m, uint64_t digest)
-{
-	const struct ledger_entry *e = ledger_find(k->ledger, who, m, digest);
-
-	return e != NULL && e->is_twice;
-}
-
 /* Who lives can prove it with whatever it signed in this life; who does not was raised by a replay. */
 static bool lives_with(struct checker *k, uint32_t who, const struct kith_member *m, uint64_t digest)
 {
@@ -482,7 +482,7 @@ void checker_member(struct checker *k, uint32_t host, uint32_t who, const struct
 	check_listing(k, host, who, m);
 	if (p->wants != 0 && !k->hosts[who].is_insider)
 		check_wishes(k, host, who, m,
-			     c > 0 || digest != p->digest || is_twice(k, who, m, digest));
+			     c > 0 || digest != p->digest || ledger_is_twice(k->ledger, who, m, digest));
 	p->wants = 0;
 	p->epoch = m->epoch;
 	p->seq = m->seq;

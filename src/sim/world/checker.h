@@ -96,6 +96,9 @@ void checker_durable(struct checker *k, uint32_t host, uint32_t epoch);
 void checker_end(struct checker *k, uint32_t host, kith_us run_now);
 /* What it shows of itself, after every single input: no own record may be missed. */
 void checker_own(struct checker *k, uint32_t host, const struct kith_member *self);
+/* Call it before checker_own() if one input caused a refutation and then another record. The
+ * refutation has the former content. */
+void checker_refuted(struct checker *k, uint32_t host);
 /* An event about member `who`, in the order in which they come out. */
 void checker_event(struct checker *k, uint32_t host, uint32_t who, const struct kith_event *e);
 

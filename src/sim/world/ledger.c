@@ -29,6 +29,14 @@ struct ledger_entry *ledger_find(struct ledger_entry *ledger, uint32_t owner, co
 	return e;
 }
 
+bool ledger_is_twice(struct ledger_entry *ledger, uint32_t owner, const struct kith_member *m,
+		     uint64_t digest)
+{
+	const struct ledger_entry *e = ledger_find(ledger, owner, m, digest);
+
+	return e != NULL && e->is_twice;
+}
+
 void ledger_enter(struct ledger_entry **ledger, uint32_t owner, uint32_t life, const struct kith_member *m,
 		  uint64_t digest)
 {

@@ -26,6 +26,9 @@ uint64_t ledger_digest(const struct kith_member *m);
 /* The entry of this record, or NULL: its owner never held it. */
 struct ledger_entry *ledger_find(struct ledger_entry *ledger, uint32_t owner, const struct kith_member *m,
 				 uint64_t digest);
+/* Returns the entry's is_twice, or false without an entry. */
+bool ledger_is_twice(struct ledger_entry *ledger, uint32_t owner, const struct kith_member *m,
+		     uint64_t digest);
 /* The owner holds it, in that life of its process. Ends the program without memory. */
 void ledger_enter(struct ledger_entry **ledger, uint32_t owner, uint32_t life, const struct kith_member *m,
 		  uint64_t digest);
