@@ -103,9 +103,6 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 		rest_us *= OPEN_RESTS;
 	if (t->misses == 0 || has(facts, KITH_PORT_IS_GOSSIP))
 		return rest_us;
-	/* The server may be restarting between two checks. This makes four tests in 30 s. */
-	if (matters && t->result == KITH_DIAL_REFUSED && !has(facts, KITH_PORT_UNSEEN))
-		return kith_us_min(rest_us, missing_us + REPEAT_US);
 	return kith_us_min(rest_us, kith_us_max(may_be_brief ? REPEAT_US : KITH_PORT_REST_US,
 						matters ? missing_us : BACKOFF * missing_us));
 }

@@ -56,21 +56,15 @@ static void a_sign_of_udp_keeps_a_port_without_a_socket(void **state)
 	}
 }
 
-/* Neither its check nor its owner notices the restart. */
-static void a_server_that_restarts_during_its_tests_returns_soon(void **state)
+/* A rate limit refuses too, and each further test would prolong the ban of the client. */
+static void a_refused_port_rests_for_30_s(void **)
 {
-	static const int down_s[] = {5, 12}, back_s[] = {11, 23};
-
-	for (size_t i = 0; i < sizeof(down_s) / sizeof(*down_s); i++) {
-		tear_down(state);
-		set_up_closed(state);
-		results[1][SERVICE] = KITH_DIAL_REFUSED;
-		assert_int_equal(answer_after_s(down_s[i]), ALL & ~H1);
-		results[1][SERVICE] = KITH_DIAL_ACCEPTED;
-		assert_int_equal(answer_after_s(back_s[i] - down_s[i]), ALL);
-		run_s(30 - back_s[i]);
-		assert_in_range(tests[1][SERVICE], 3, 4); /* ufw limit allows five */
-	}
+	results[1][SERVICE] = KITH_DIAL_REFUSED;
+	assert_int_equal(answer_after_s(5), ALL & ~H1);
+	results[1][SERVICE] = KITH_DIAL_ACCEPTED;
+	run_s(27);
+	assert_int_equal(tests[1][SERVICE], 2);
+	assert_int_equal(answer_after_s(3), ALL);
 }
 
 static void an_empty_answer_waits_for_that_test(void **state)
@@ -308,7 +302,7 @@ int main(void)
 		TEST(an_accepted_test_overrules_the_owner),
 		TEST(a_test_from_before_the_loss_of_the_socket_overrules_nothing),
 		TEST(a_sign_of_udp_keeps_a_port_without_a_socket),
-		TEST(a_server_that_restarts_during_its_tests_returns_soon),
+		TEST(a_refused_port_rests_for_30_s),
 		TEST(an_empty_answer_waits_for_that_test),
 		TEST(a_server_that_has_gone_keeps_its_name_but_ends_no_wait),
 		TEST(picks_and_waits_omit_it_only_on_a_host_without_an_instance),
