@@ -295,6 +295,8 @@ def hang_up(d):
 @step(4, "kith.reload")
 def edit_configuration(c, d, rng):
     was_ready = d.look_ready()
+    if d.saved_facts is not None:  # an edit of node.tag also ends the tags that a backup brings back
+        d.saved_facts.apply({("tag", key): None for key in ("t0", "t1")}, UNKNOWN)
     d.configure(tag=rng.choice("012"), port=rng.randrange(1, 65536),
                 max_members=rng.choice([100, 200]) if was_ready else d.settings["max_members"])
     for _ in range(2):
