@@ -18,7 +18,7 @@ from signal import SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM, SIGTSTP, 
 
 import http_lib
 import interop
-from harness import Skip, listen
+from harness import Skip, listen, reserve_port
 from interop import BUILD, PATIENCE_S, until
 
 RUN = ["kith", "run", "--service", "web"]
@@ -455,13 +455,12 @@ def kith_can_be_the_first_process(d):
 
 
 def ready_tcp_tries_the_published_address_and_reports_a_long_wait(d):
-    with socket.socket() as server:
-        server.bind(("127.0.0.9", 0))
-        port = server.getsockname()[1]
-        start("kith", "run", f"--service=web:{port}", "--ready-tcp", "./probe", "a")
-        until(lambda: f"127.0.0.9:{port}" in text("err"))
-        d.shows()
-        server.listen()
+    port = reserve_port()  # another test's server at 127.0.0.1 would end the wait too
+    start("kith", "run", f"--service=web:{port}", "--ready-tcp", "./probe", "a")
+    until(lambda: text("err").endswith("\n"))
+    assert f"127.0.0.9:{port}" in text("err"), text("err")
+    d.shows()
+    with socket.create_server(("127.0.0.9", port)):
         d.shows("passing")
 
 

@@ -9,12 +9,11 @@ import pathlib
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 
 import http_lib
-from harness import NO_NODE, Skip, has_node, skip_all
+from harness import NO_NODE, Skip, has_node, reserve_port, skip_all
 from interop import BUILD, until
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -39,13 +38,6 @@ class Daemon(http_lib.Daemon):
         self.stack.callback(process.kill)
         return process
 
-    def reserve_port(self):
-        """The socket does not listen, so it refuses connections and lets a server bind the port."""
-        holder = self.stack.enter_context(socket.socket())
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("127.0.0.1", 0))
-        return holder.getsockname()[1]
-
     def admit(self, name, configuration):
         """Returns the command that starts the member."""
         home = self.home / name
@@ -59,7 +51,7 @@ class Daemon(http_lib.Daemon):
                 "-odns.listen=127.0.0.1:0", "-olog.level=error"]
 
     def start_nginx(self, locations):
-        port = self.reserve_port()
+        port = reserve_port()
         paths = "".join(f"{kind}_temp_path {kind};"
                         for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.home / "nginx.conf").write_text(f"""daemon off; master_process off; pid pid; events {{}}
@@ -120,7 +112,7 @@ def four_clients_follow_2000_instances(d):
 
 
 def event_source_waits_for_a_kithd_that_is_down_or_not_ready(d):
-    direct = d.reserve_port()
+    direct = reserve_port()
     page = (HERE / "../../man/kith-api.7").read_text().replace(r"\e", "\\")
     recipe = re.search(r"^(location .*?)^\.Ed", page, re.M | re.S)[1]
     proxy = d.start_nginx(recipe.replace("5485", str(direct)))

@@ -140,6 +140,21 @@ def listen(port):
     return port
 
 
+def reserve_port():
+    """Returns a port that the kernel gives to no other test, at any address, until the exit.
+
+    The port refuses connections until a server binds it, which needs SO_REUSEADDR.
+    """
+    has_ipv6 = socket.has_dualstack_ipv6()
+    holder = socket.socket(socket.AF_INET6 if has_ipv6 else socket.AF_INET)
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    if has_ipv6:
+        holder.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+    holder.bind(("", 0))
+    atexit.register(holder.close)
+    return holder.getsockname()[1]
+
+
 def report_fault(text):
     """Fails the test at its exit, from any thread or forked worker."""
     with open(f"{_FAULTS}.{os.getpid()}", "a") as file:
