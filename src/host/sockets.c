@@ -89,6 +89,17 @@ void kith_tcp_short_segments(int fd)
 	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_MAXSEG, SEGMENT);
 }
 
+bool kith_tcp_abort_self_connection(int fd)
+{
+	static const struct linger reset = {.l_onoff = 1};
+	const struct kith_addr local = kith_sockaddr_local(fd), peer = kith_sockaddr_peer(fd);
+
+	if (peer.family == 0 || !kith_addr_eq(&local, &peer))
+		return false;
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	return true;
+}
+
 int kith_socket_listen(int fd)
 {
 	int error;

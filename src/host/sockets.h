@@ -54,6 +54,9 @@ void kith_listens_close(struct kith_listens *l);
 
 /* Limits TCP packets to 1280 bytes, like datagrams, so that an MTU black hole does no harm. */
 void kith_tcp_short_segments(int fd);
+/* If nothing listens on a local port, the kernel may choose it as the source, and connect the socket
+ * to itself. Returns true for such a socket, and makes its close free the port at once. */
+bool kith_tcp_abort_self_connection(int fd);
 /* Makes fd a listener with short segments and returns it, or closes it and returns -1 with errno.
  * fd may be -1. */
 int kith_socket_listen(int fd);

@@ -114,9 +114,13 @@ if "$tmp/alone" true 2>/dev/null; then
 		sh -c 'echo 20000 20000 >/proc/sys/net/ipv4/ip_local_port_range'
 	ask c register self --check-tcp 20000 >/dev/null 2>&1
 	check "a check that is connected with itself has found nobody" until_true finds c self refused
+	ask c deregister self >/dev/null 2>&1
+	check "and leaves the port to its server" nsenter -t "$(pid c)" -U -n --preserve-credentials \
+		python3 -c 'import socket; socket.create_server(("127.0.0.1", 20000))'
 	stop c KILL
 else
 	skip "a check that is connected with itself has found nobody" "no network namespace can be made"
+	skip "and leaves the port to its server" "no network namespace can be made"
 fi
 
 printf '[service.x]\ncheck.exec = true\n' >"$tmp/x.conf"

@@ -10,6 +10,7 @@ unit_tests += \
 	%D%/cli/rpc/test_cli_caller \
 	%D%/cli/host/test_cli_place \
 	%D%/cli/host/test_cli_spawn \
+	%D%/cli/host/test_cli_trial \
 	%D%/cli/common/test_cli_text \
 	%D%/cli/verbs/test_cli_verbs
 
@@ -18,5 +19,6 @@ tests_unit_cli_common_test_cli_args_LDADD = $(cli_ldadd)
 tests_unit_cli_rpc_test_cli_caller_LDADD = $(cli_ldadd)
 tests_unit_cli_host_test_cli_place_LDADD = $(cli_ldadd)
 tests_unit_cli_host_test_cli_spawn_LDADD = $(cli_ldadd)
+tests_unit_cli_host_test_cli_trial_LDADD = $(cli_ldadd)
 tests_unit_cli_common_test_cli_text_LDADD = $(cli_ldadd)
 tests_unit_cli_verbs_test_cli_verbs_LDADD = $(cli_ldadd)

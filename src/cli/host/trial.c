@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/host/trial.h"
 
+#include "host/sockets.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -47,6 +48,8 @@ enum kith_trial kith_trial_connect(const struct kith_addr *a, int watch_ms)
 		return KITH_TRIAL_SILENT;
 	if (error == EINPROGRESS && poll(&(struct pollfd){fd, POLLOUT, 0}, 1, KITH_TRIAL_MS) == 1)
 		(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
+	if (error == 0 && kith_tcp_abort_self_connection(fd))
+		error = ECONNREFUSED;
 	if (error != 0)
 		got = error == ECONNREFUSED ? KITH_TRIAL_REFUSED
 		      : error == ECONNRESET ? KITH_TRIAL_CLOSED

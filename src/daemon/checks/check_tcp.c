@@ -6,6 +6,7 @@
 #include "daemon/net/resolve.h"
 #include "fetch/words.h"
 #include "host/sockaddr.h"
+#include "host/sockets.h"
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,18 +106,6 @@ static void on_silence(struct ev_loop *, ev_timer *timer, int)
 	dial_next(timer->data);
 }
 
-/* Of a port that nobody listens on the system may choose just that one for our end, and connect it with
- * itself. */
-static bool is_itself(int fd)
-{
-	struct sockaddr_storage ours = {0}, theirs = {0};
-	socklen_t len = sizeof ours, their_len = sizeof theirs;
-
-	return getsockname(fd, (struct sockaddr *)&ours, &len) == 0 &&
-	       getpeername(fd, (struct sockaddr *)&theirs, &their_len) == 0 && len == their_len &&
-	       memcmp(&ours, &theirs, len) == 0;
-}
-
 static void on_connected(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_job *job = io->data;
@@ -126,7 +115,7 @@ static void on_connected(struct ev_loop *, ev_io *io, int)
 
 	if (getsockopt(io->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
 		error = errno;
-	if (error == 0 && is_itself(io->fd))
+	if (error == 0 && kith_tcp_abort_self_connection(io->fd))
 		error = ECONNREFUSED;
 	hang_up(job, io);
 	if (error == 0) {
