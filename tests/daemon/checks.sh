@@ -44,7 +44,7 @@ open(sys.argv[1] + "/port.new", "w").write(str(server.server_port))
 os.rename(sys.argv[1] + "/port.new", sys.argv[1] + "/port")
 server.serve_forever()
 PYTHON
-serve() { # PORT, or 0
+serve() { # PORT
 	rm -f "$tmp/port"
 	python3 "$tmp/server.py" "$tmp" "$1" &
 	server_pid=$!

@@ -191,7 +191,7 @@ ask a run --service http -- "$sleeper" 2>"$tmp/out"
 check "one that may not be offered is ended" test $? -eq 6
 check "with the reason" grep -q 'kith.conf' "$tmp/out"
 
-# The port that is waited for opens later; python has a free one.
+# The port that is waited for opens later.
 cat >"$tmp/late.py" <<'PYTHON'
 import os, socket, sys, time
 port, go = int(sys.argv[1]), sys.argv[2]
