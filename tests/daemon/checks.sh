@@ -59,7 +59,7 @@ answer() { echo "$1" >"$tmp/answer.new" && mv "$tmp/answer.new" "$tmp/answer"; }
 script() { echo "$1" >"$tmp/script.new" && mv "$tmp/script.new" "$tmp/script"; }
 
 answer 200
-serve "$own_port"
+serve "${own_port:?}"
 port=$(cat "$tmp/port")
 script 'echo all is well'
 cat >"$tmp/a.conf" <<EOF

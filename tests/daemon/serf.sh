@@ -14,7 +14,7 @@ fi
 
 cluster a b
 (umask 077 && echo 'correct horse' >"$tmp/key")
-port=$own_port
+port=${own_port:?}
 start a -o "rpc.listen=127.0.0.1:$port" -o "rpc.auth-key-file=$tmp/key" -o node.tag=role=web
 start b
 until_true logged b ' node\.started '

@@ -201,7 +201,7 @@ s = socket.create_server(("127.0.0.1", port))
 while True:
     s.accept()[0].close()
 PYTHON
-port=$own_port
+port=${own_port:?}
 run_in_a --service "late:$port" --ready-tcp -- python3 "$tmp/late.py" "$port" "$tmp/go"
 ask a register other >/dev/null 2>&1 # what is told after it came after it
 check "a port that is closed" counts b 'service other>=1'
