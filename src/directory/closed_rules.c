@@ -63,6 +63,13 @@ bool kith_port_is_routine(const struct kith_port_tests *t, unsigned facts)
 		    KITH_PORT_AWAY | KITH_PORT_VACANT | KITH_PORT_IS_GOSSIP | KITH_PORT_IS_WITNESS);
 }
 
+/* The second observation may come a little after the first miss. */
+bool kith_port_is_pending(const struct kith_port_tests *t, unsigned facts, kith_us now)
+{
+	return has(facts, KITH_PORT_SERVING) && !has_worked(t) &&
+	       (t->facts == 0 || kith_port_is_backed(t, facts) || now < t->tested_at + REPEAT_US);
+}
+
 enum kith_port_verdict kith_port_verdict(const struct kith_port_tests *t, unsigned facts)
 {
 	const bool is_open = t->result == KITH_DIAL_ACCEPTED;
