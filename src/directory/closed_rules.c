@@ -124,16 +124,13 @@ kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us r
 			   is_spared ? t->used_at + OPEN_RESTS * rest_us : 0);
 }
 
-/* Of a gossip port only silence counts, because a kithd that restarts refuses connections. Of an own
- * port silence does not count, because many a NAT leads no host back to itself. */
+/* Of a gossip port only silence counts, because a kithd that restarts refuses connections. */
 void kith_port_record(struct kith_port_tests *t, unsigned facts, const struct kith_path_test *test)
 {
 	const enum kith_dial_result result = kith_path_test_result(test);
 	const unsigned misses = kith_port_misses(t, facts);
-	const bool is_open =
-		result == KITH_DIAL_ACCEPTED ||
-		(result == KITH_DIAL_REFUSED ? has(facts, KITH_PORT_IS_GOSSIP)
-					     : has(facts, KITH_PORT_IS_OWN) && !test->has_no_route);
+	const bool is_open = result == KITH_DIAL_ACCEPTED ||
+			     (result == KITH_DIAL_REFUSED && has(facts, KITH_PORT_IS_GOSSIP));
 
 	t->result = result;
 	t->has_no_route = test->has_no_route;
