@@ -49,7 +49,8 @@ bool kith_port_is_backed(const struct kith_port_tests *t, unsigned facts)
 bool kith_port_is_settling(const struct kith_port_tests *t, unsigned facts)
 {
 	if (t->misses == 0)
-		return t->is_urgent || (t->facts != 0 && (facts & ~t->facts & EXCUSES) != 0);
+		return t->is_urgent || (t->facts != 0 && (facts & ~t->facts & EXCUSES) != 0) ||
+		       (t->is_outdated && has(facts, KITH_PORT_IS_WITNESS));
 	return t->is_urgent || (t->facts & ~facts & EXCUSES) != 0 ||
 	       ((kith_port_misses_left(t, facts) > 0 ||
 		 (t->is_outdated && !has(facts, KITH_PORT_IS_GOSSIP))) &&
@@ -82,8 +83,10 @@ enum kith_port_verdict kith_port_verdict(const struct kith_port_tests *t, unsign
 	if (has(facts, KITH_PORT_VACANT))
 		return is_open && has(t->facts, KITH_PORT_UNSEEN) ? KITH_PORT_FORWARDED
 								  : KITH_PORT_UNDECIDED;
-	if ((kith_port_misses_left(t, facts) > 0 && !is_presumed) || !kith_port_is_backed(t, facts))
+	if (!kith_port_is_backed(t, facts))
 		return KITH_PORT_UNDECIDED;
+	if (kith_port_misses_left(t, facts) > 0 && !is_presumed)
+		return is_open && !t->is_outdated ? KITH_PORT_UNDECIDED : KITH_PORT_UNTRIED;
 	return has_worked(t) && t->tested_at - t->missed_at < LAPSE_US ? KITH_PORT_LAPSED
 								       : KITH_PORT_CLOSED;
 }

@@ -159,6 +159,24 @@ static void so_do_ports_that_only_programs_have_used(void **)
 	assert_true(is_closed(2));
 }
 
+/* Host 2 has the only other instance, whose new container may still be starting. */
+static void an_untried_instance_displaces_no_closed_one(void **)
+{
+	for (int i = 0; i < HOSTS; i++)
+		web[i].maintenance = i != 1 && i != 2;
+	settle();
+	assert_int_equal(answer_after_s(10), H2);
+	web[2].maintenance = true;
+	settle();
+	results[2][SERVICE] = KITH_DIAL_REFUSED;
+	web[2].maintenance = false;
+	settle();
+	for (int i = 0; i < 60; i++)
+		assert_int_equal(answer_after_s(1), H1 | H2);
+	results[2][SERVICE] = KITH_DIAL_ACCEPTED;
+	assert_int_equal(answer_after_s(31), H2);
+}
+
 static void no_answer_becomes_empty(void **state)
 {
 	(void)state;
@@ -309,6 +327,7 @@ int main(void)
 		TEST(a_failover_list_keeps_its_closed_entry_under_test),
 		TEST(ports_that_may_be_overloaded_stay_for_ten_minutes),
 		TEST(so_do_ports_that_only_programs_have_used),
+		TEST(an_untried_instance_displaces_no_closed_one),
 		TEST(no_answer_becomes_empty),
 		TEST(a_silent_instance_does_not_count_as_preferred),
 		TEST(an_omission_brings_no_silent_instance_back),
