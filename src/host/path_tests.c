@@ -6,12 +6,14 @@
 #include "host/connections.h"
 #include "host/sockaddr.h"
 #include "host/sockets.h"
+#include "host/thread.h"
 #include <errno.h>
 #include <kith/mesh.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -201,6 +203,71 @@ static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
 	       (error == 0 && r->test.timeout_us != 0 && !r->test.needs_both);
 }
 
+/* --- the connections of programs --- */
+
+static bool is_under_test(const struct kith_path_tests *all, const struct kith_addr *to)
+{
+	for (struct kith_link *l = all->running.next; l != &all->running; l = l->next)
+		if (kith_addr_is_among(to, running_of(l)->test.to, 2))
+			return true;
+	return false;
+}
+
+/* Frees the listing, which may be NULL. */
+static void apply_listing(struct kith_path_tests *all, kith_us now, struct kith_connections *c)
+{
+	size_t count = 0;
+
+	if (all->listed == KITH_CONNECTIONS_ACCEPTED) {
+		all->uses_until = now + (c != NULL && c->count == KITH_CONNECTIONS_MAX ? BUSY_GAP_US
+										       : USES_GAP_US);
+		if (c != NULL)
+			kith_closed_spare(all->directory, now, c->to, c->count);
+	} else if (c != NULL) {
+		for (size_t i = 0; i < c->count; i++)
+			if (!is_under_test(all, &c->to[i]))
+				c->to[count++] = c->to[i];
+		kith_closed_doubt(all->directory, now, c->to, count);
+	}
+	free(c);
+}
+
+static void *list_connections(void *tests)
+{
+	const struct kith_path_tests *all = tests;
+	struct kith_connections *c = kith_connections_list(all->listed);
+
+	(void)eventfd_write(all->listed_fd, 1);
+	return c;
+}
+
+static struct kith_connections *end_listing(struct kith_path_tests *all)
+{
+	void *c = NULL;
+
+	(void)pthread_join(all->lister, &c);
+	(void)epoll_ctl(all->fd, EPOLL_CTL_DEL, all->listed_fd, NULL);
+	close(all->listed_fd);
+	all->is_listing = false;
+	return c;
+}
+
+/* A listing that lacks a descriptor or a thread finds no connection. */
+static void start_listing(struct kith_path_tests *all, kith_us now, enum kith_connection_kind kind)
+{
+	all->listed = kind;
+	all->listed_fd = eventfd(0, EFD_CLOEXEC);
+	all->is_listing = all->listed_fd >= 0 &&
+			  epoll_ctl(all->fd, EPOLL_CTL_ADD, all->listed_fd,
+				    &(struct epoll_event){.events = EPOLLIN}) == 0 &&
+			  kith_thread_start(&all->lister, list_connections, all) == 0;
+	if (all->is_listing)
+		return;
+	if (all->listed_fd >= 0)
+		close(all->listed_fd);
+	apply_listing(all, now, NULL);
+}
+
 /* --- all tests --- */
 
 void kith_path_tests_read(struct kith_path_tests *all, kith_us now)
@@ -210,7 +277,9 @@ void kith_path_tests_read(struct kith_path_tests *all, kith_us now)
 	while (epoll_wait(all->fd, &event, 1, 0) == 1) {
 		struct dial *d = event.data.ptr;
 
-		if (take_reply(all, now, d))
+		if (d == NULL)
+			apply_listing(all, now, end_listing(all));
+		else if (take_reply(all, now, d))
 			finish(all, now, d->of);
 	}
 }
@@ -246,51 +315,26 @@ static bool has_room_for_port(const struct kith_path_tests *all)
 		needed <= files.rlim_cur / PORT_SHARE);
 }
 
-static bool is_under_test(const struct kith_path_tests *all, const struct kith_addr *to)
-{
-	for (struct kith_link *l = all->running.next; l != &all->running; l = l->next)
-		if (kith_addr_is_among(to, running_of(l)->test.to, 2))
-			return true;
-	return false;
-}
-
 static void look_for_hangs(struct kith_path_tests *all, kith_us now)
 {
 	const uint64_t former = all->repeated_syns;
-	struct kith_connections *c;
-	size_t count = 0;
 
 	all->repeated_syns = kith_connections_count_repeats();
 	all->look_at = now + (all->repeated_syns != former ? LIST_GAP_US : LOOK_GAP_US);
-	if (all->repeated_syns == former ||
-	    (c = kith_connections_list(KITH_CONNECTIONS_HANGING)) == NULL)
-		return;
-	for (size_t i = 0; i < c->count; i++)
-		if (!is_under_test(all, &c->to[i]))
-			c->to[count++] = c->to[i];
-	kith_closed_doubt(all->directory, now, c->to, count);
-	free(c);
+	if (all->repeated_syns != former)
+		start_listing(all, now, KITH_CONNECTIONS_HANGING);
 }
 
-/* A client may use all the connections that a server's rate limit allows this host. */
-static void look_for_uses(struct kith_path_tests *all, kith_us now)
-{
-	struct kith_connections *c = kith_connections_list(KITH_CONNECTIONS_ACCEPTED);
-
-	all->uses_until =
-		now + (c != NULL && c->count == KITH_CONNECTIONS_MAX ? BUSY_GAP_US : USES_GAP_US);
-	if (c != NULL)
-		kith_closed_spare(all->directory, now, c->to, c->count);
-	free(c);
-}
-
-/* Without room for a further test, the end of a running one brings the next turn. */
+/* Without room for a further test, the end of a running one brings the next turn. So does the end of
+ * a listing, during which no test times out: it would pass for a program's connection. */
 kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now)
 {
 	struct kith_directory *d = all->directory;
 	struct kith_path_test test;
 	kith_us due = KITH_NEVER;
 
+	if (all->is_listing)
+		return KITH_NEVER;
 	if (now >= all->ends_at) {
 		end_due(all, now);
 		due = now;
@@ -299,9 +343,12 @@ kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now)
 		look_for_hangs(all, now);
 	while (all->family_files < KITH_FAMILY_FILES && kith_families_next(d, now, &test))
 		start(all, now, &test);
-	if (now >= all->uses_until && kith_closed_may_spare(&d->closed, now) &&
+	/* A client may use all the connections that a server's rate limit allows this host. */
+	if (!all->is_listing && now >= all->uses_until && kith_closed_may_spare(&d->closed, now) &&
 	    has_room_for_port(all))
-		look_for_uses(all, now);
+		start_listing(all, now, KITH_CONNECTIONS_ACCEPTED);
+	if (all->is_listing)
+		return due;
 	if (has_room_for_port(all) && kith_closed_next(d, now, &test))
 		start(all, now, &test);
 	if (all->family_files < KITH_FAMILY_FILES)
@@ -317,6 +364,8 @@ void kith_path_tests_close(struct kith_path_tests *all)
 {
 	if (!kith_list_has(&all->running))
 		return;
+	if (all->is_listing)
+		free(end_listing(all));
 	for (struct kith_link *l = all->running.next, *next; l != &all->running; l = next) {
 		next = l->next;
 		release(all, running_of(l));

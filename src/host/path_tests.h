@@ -9,7 +9,9 @@
 #define KITH_HOST_PATH_TESTS_H
 
 #include "base/list.h"
+#include "host/connections.h"
 #include <kith/types.h>
+#include <pthread.h>
 
 struct kith_directory;
 struct kith_node;
@@ -35,6 +37,12 @@ struct kith_path_tests {
 	kith_us look_at;    /* for connections that hang */
 	kith_us uses_until; /* the last listing of accepted connections holds until then */
 	uint64_t repeated_syns;
+
+	/* A thread lists the connections, which takes long on a busy host. The tests wait for it. */
+	pthread_t lister;
+	enum kith_connection_kind listed;
+	int listed_fd; /* in the set of `fd`; readable when the thread has its result */
+	bool is_listing;
 };
 
 /* Returns false with errno. */
