@@ -193,6 +193,8 @@ static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
 	int error = EIO;
 
 	(void)getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
+	if (error == 0 && kith_tcp_abort_self_connection(d->fd))
+		error = ECONNREFUSED;
 	hang_up(all, d);
 	if (error == 0 || error == ECONNREFUSED) {
 		r->test.results[d - r->dials] = error == 0 ? KITH_DIAL_ACCEPTED : KITH_DIAL_REFUSED;
