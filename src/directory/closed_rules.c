@@ -123,6 +123,9 @@ kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us r
 
 	if (!has(facts, KITH_PORT_SERVING))
 		return KITH_NEVER;
+	/* A rate limit rejects, and lifts its ban only after a whole span with few packets. */
+	if (t->is_rejected && !kith_port_is_settling(t, facts))
+		return t->tested_at + kith_us_max(gap_of(t, facts, rest_us), 2 * KITH_PORT_REST_US);
 	return kith_us_max(t->tested_at + gap_of(t, facts, rest_us),
 			   is_spared ? t->used_at + OPEN_RESTS * rest_us : 0);
 }
@@ -137,6 +140,7 @@ void kith_port_record(struct kith_port_tests *t, unsigned facts, const struct ki
 
 	t->result = result;
 	t->has_no_route = test->has_no_route;
+	t->is_rejected = test->is_rejected && !is_open;
 	t->was_open |= is_open;
 	t->missed_at = misses > 0 ? t->missed_at : t->tested_at;
 	t->excuses = is_open ? 0 : (misses > 0 ? t->excuses : EXCUSES) & facts;

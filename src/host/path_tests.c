@@ -9,8 +9,8 @@
 #include "host/thread.h"
 #include <errno.h>
 #include <kith/mesh.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -190,9 +190,13 @@ static void finish(struct kith_path_tests *all, kith_us now, struct running *r)
 static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
 {
 	struct running *r = d->of;
+	struct tcp_info info = {.tcpi_segs_in = 1};
 	int error = EIO;
 
 	(void)getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
+	if (error == ECONNREFUSED)
+		(void)getsockopt(d->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
+	r->test.is_rejected |= info.tcpi_segs_in == 0; /* a reset would count as a segment */
 	if (error == 0 && kith_tcp_abort_self_connection(d->fd))
 		error = ECONNREFUSED;
 	hang_up(all, d);

@@ -28,7 +28,7 @@ static uint16_t open_port; /* it accepts on every host */
 static kith_us rtt_us;
 static unsigned loss_percent;
 static bool has_descriptors;
-static unsigned without_route; /* hosts */
+static unsigned without_route, rejecting; /* hosts */
 static struct kith_rng rng;
 static struct {
 	struct kith_path_test test;
@@ -71,6 +71,7 @@ static inline kith_us dial(struct kith_path_test *t)
 		host++;
 	tests[host][kind]++;
 	t->has_no_route = (without_route >> host & 1) != 0;
+	t->is_rejected = (rejecting >> host & 1) != 0;
 	if (t->has_no_route)
 		return 1;
 	for (kith_us at = 0; at < t->timeout_us; at = 2 * at + KITH_SECOND) {
@@ -235,7 +236,7 @@ static inline int set_up_closed(void **state)
 	memset(tests, 0, sizeof(tests));
 	memset(unanswered_syns, 0, sizeof(unanswered_syns));
 	memset(running, 0, sizeof(running));
-	loss_percent = without_route = open_port = 0;
+	loss_percent = without_route = rejecting = open_port = 0;
 	has_descriptors = true;
 	set_rtt(RTT_US, RTT_US);
 	set_results(ALL, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);

@@ -67,6 +67,17 @@ static void a_refused_port_rests_for_30_s(void **)
 	assert_int_equal(answer_after_s(3), ALL);
 }
 
+static void a_rejected_port_rests_for_a_minute(void **)
+{
+	results[1][SERVICE] = KITH_DIAL_REFUSED;
+	rejecting = H1;
+	assert_int_equal(answer_after_s(5), ALL & ~H1);
+	results[1][SERVICE] = KITH_DIAL_ACCEPTED;
+	run_s(57);
+	assert_int_equal(tests[1][SERVICE], 2);
+	assert_int_equal(answer_after_s(3), ALL);
+}
+
 static void an_empty_answer_waits_for_that_test(void **state)
 {
 	(void)state;
@@ -321,6 +332,7 @@ int main(void)
 		TEST(a_test_from_before_the_loss_of_the_socket_overrules_nothing),
 		TEST(a_sign_of_udp_keeps_a_port_without_a_socket),
 		TEST(a_refused_port_rests_for_30_s),
+		TEST(a_rejected_port_rests_for_a_minute),
 		TEST(an_empty_answer_waits_for_that_test),
 		TEST(a_server_that_has_gone_keeps_its_name_but_ends_no_wait),
 		TEST(picks_and_waits_omit_it_only_on_a_host_without_an_instance),
