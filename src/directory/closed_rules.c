@@ -9,6 +9,7 @@ enum { EXCUSES = KITH_PORT_AWAY | KITH_PORT_UNSEEN, OPEN_RESTS = 20, BACKOFF = 4
 
 #define REPEAT_US (3 * KITH_SECOND) /* the server may only be restarting */
 #define CLIENT_US (300 * KITH_MS)   /* the program that has looked the service up connects first */
+#define START_US (20 * KITH_SECOND) /* a new server may be starting, and a wait lasts 30 s */
 #define LAPSE_US (600 * KITH_SECOND)
 
 static bool has(unsigned facts, unsigned any_of)
@@ -100,6 +101,9 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 	/* A route may only be changing, and a server that has fallen silent may only be stalled. */
 	const bool may_be_brief =
 		t->has_no_route || (has_worked(t) && t->result == KITH_DIAL_SILENT);
+	const kith_us least_us = may_be_brief					  ? REPEAT_US
+				 : !has_worked(t) && t->result == KITH_DIAL_REFUSED ? START_US
+										    : KITH_PORT_REST_US;
 
 	if (t->facts == 0 && has(facts, KITH_PORT_VACANT))
 		return 0;
@@ -113,8 +117,7 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 		rest_us *= OPEN_RESTS;
 	if (t->misses == 0 || has(facts, KITH_PORT_IS_GOSSIP))
 		return rest_us;
-	return kith_us_min(rest_us, kith_us_max(may_be_brief ? REPEAT_US : KITH_PORT_REST_US,
-						matters ? missing_us : BACKOFF * missing_us));
+	return kith_us_min(rest_us, kith_us_max(least_us, matters ? missing_us : BACKOFF * missing_us));
 }
 
 kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)

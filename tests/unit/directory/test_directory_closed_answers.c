@@ -56,13 +56,13 @@ static void a_sign_of_udp_keeps_a_port_without_a_socket(void **state)
 	}
 }
 
-/* A rate limit refuses too, and each further test would prolong the ban of the client. */
-static void a_refused_port_rests_for_30_s(void **)
+/* Further tests would use up a rate limit. */
+static void a_refused_port_rests_for_20_s(void **)
 {
 	results[1][SERVICE] = KITH_DIAL_REFUSED;
 	assert_int_equal(answer_after_s(5), ALL & ~H1);
 	results[1][SERVICE] = KITH_DIAL_ACCEPTED;
-	run_s(27);
+	run_s(17);
 	assert_int_equal(tests[1][SERVICE], 2);
 	assert_int_equal(answer_after_s(3), ALL);
 }
@@ -331,7 +331,7 @@ int main(void)
 		TEST(an_accepted_test_overrules_the_owner),
 		TEST(a_test_from_before_the_loss_of_the_socket_overrules_nothing),
 		TEST(a_sign_of_udp_keeps_a_port_without_a_socket),
-		TEST(a_refused_port_rests_for_30_s),
+		TEST(a_refused_port_rests_for_20_s),
 		TEST(a_rejected_port_rests_for_a_minute),
 		TEST(an_empty_answer_waits_for_that_test),
 		TEST(a_server_that_has_gone_keeps_its_name_but_ends_no_wait),
