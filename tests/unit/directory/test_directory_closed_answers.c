@@ -188,6 +188,19 @@ static void an_untried_instance_displaces_no_closed_one(void **)
 	assert_int_equal(answer_after_s(31), H2);
 }
 
+/* A query can come between the update that adds an instance and the review that adds its port. */
+static void nor_does_a_new_instance_before_its_review(void **)
+{
+	for (int i = 0; i < HOSTS; i++)
+		web[i].maintenance = i != 1 && i != 2;
+	settle();
+	assert_int_equal(answer_after_s(10), H2);
+	web[2].port = PORT + 9;
+	kith_directory_rescan(d);
+	assert_int_equal(kith_directory_update(d), 0);
+	assert_int_equal(by_dns("web.service.kith"), H1 | 1 << 9);
+}
+
 static void no_answer_becomes_empty(void **state)
 {
 	(void)state;
@@ -340,6 +353,7 @@ int main(void)
 		TEST(ports_that_may_be_overloaded_stay_for_ten_minutes),
 		TEST(so_do_ports_that_only_programs_have_used),
 		TEST(an_untried_instance_displaces_no_closed_one),
+		TEST(nor_does_a_new_instance_before_its_review),
 		TEST(no_answer_becomes_empty),
 		TEST(a_silent_instance_does_not_count_as_preferred),
 		TEST(an_omission_brings_no_silent_instance_back),
