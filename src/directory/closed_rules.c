@@ -61,8 +61,8 @@ bool kith_port_is_settling(const struct kith_port_tests *t, unsigned facts)
 bool kith_port_is_routine(const struct kith_port_tests *t, unsigned facts)
 {
 	return t->misses == 0 && !kith_port_is_settling(t, facts) &&
-	       !has(facts,
-		    KITH_PORT_AWAY | KITH_PORT_VACANT | KITH_PORT_IS_GOSSIP | KITH_PORT_IS_WITNESS);
+	       !has(facts, KITH_PORT_AWAY | KITH_PORT_VACANT | KITH_PORT_IS_GOSSIP) &&
+	       (t->facts != 0 || !has(facts, KITH_PORT_IS_WITNESS));
 }
 
 /* The second observation may come a little after the first miss. */
@@ -122,15 +122,19 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 
 kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)
 {
-	const bool is_spared = t->used_at != 0 && kith_port_is_routine(t, facts);
+	const bool is_repeat = has_worked(t) && kith_port_is_routine(t, facts);
+	const kith_us due_at = t->tested_at + gap_of(t, facts, rest_us);
 
-	if (!has(facts, KITH_PORT_SERVING))
+	/* A server that nobody calls may count the tests: MariaDB blocks a host after 100. */
+	if (!has(facts, KITH_PORT_SERVING) || (is_repeat && !kith_port_is_named(t)))
 		return KITH_NEVER;
+	if (is_repeat)
+		return kith_us_max(kith_us_max(due_at, t->named_at + CLIENT_US),
+				   t->used_at != 0 ? t->used_at + OPEN_RESTS * rest_us : 0);
 	/* A rate limit rejects, and lifts its ban only after a whole span with few packets. */
 	if (t->is_rejected && !kith_port_is_settling(t, facts))
-		return t->tested_at + kith_us_max(gap_of(t, facts, rest_us), 2 * KITH_PORT_REST_US);
-	return kith_us_max(t->tested_at + gap_of(t, facts, rest_us),
-			   is_spared ? t->used_at + OPEN_RESTS * rest_us : 0);
+		return kith_us_max(due_at, t->tested_at + 2 * KITH_PORT_REST_US);
+	return due_at;
 }
 
 /* Of a gossip port only silence counts, because a kithd that restarts refuses connections. */

@@ -7,7 +7,7 @@
  * may change only what no walk reads:
  *
  * - the DNS server's own state, the memos, and the notes of targets.h;
- * - the notes that a service was looked up, which queue its owners for the next review.
+ * - the notes that a service was looked up or an instance named, which queue owners for a review.
  *
  * A query that needs more asks kith_pause_forbids(), and runs again after the walk. Every function
  * that changes an entry, a tested path or a sieve asserts that there is no pause.

@@ -17,8 +17,10 @@ static uint32_t write_instances(struct kith_request *r, const struct kith_failov
 		const struct kith_offer *o = kith_range_offer(&f.selection.range, i);
 		const struct kith_offer selected = kith_selected(&f.selection, o);
 
-		if (kith_selects(&f.selection, o) && count++ < most)
-			kith_write_service(r, &selected);
+		if (!kith_selects(&f.selection, o) || count++ >= most)
+			continue;
+		kith_closed_note_answer(r->s->host.directory, o, r->t.now);
+		kith_write_service(r, &selected);
 	}
 	return count;
 }

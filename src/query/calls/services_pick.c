@@ -19,6 +19,7 @@ static void answer(struct kith_request *r, const struct kith_selection *selectio
 		const struct kith_offer o =
 			kith_selected(selection, kith_range_offer(&selection->range, best[i].place));
 
+		kith_closed_note_answer(r->s->host.directory, &o, r->t.now);
 		kith_write_service(r, &o);
 	}
 	kith_write_end(&r->w);

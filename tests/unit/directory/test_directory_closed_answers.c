@@ -274,8 +274,8 @@ static void loss_closes_no_open_port(void **state)
 	set_rtt(2 * KITH_SECOND, 2 * KITH_SECOND);
 	set_results(REMOTE, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
 	loss_percent = 10;
-	for (int hour = 0; hour < 240; hour++)
-		assert_int_equal(answer_after_s(3600), ALL);
+	for (int half_round = 0; half_round < 2 * 1440; half_round++)
+		assert_int_equal(answer_after_s(300), ALL);
 	assert_in_range(tests[1][SERVICE], 1400, 1480);
 	assert_int_equal(d->last.services, index);
 }

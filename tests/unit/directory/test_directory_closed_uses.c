@@ -11,7 +11,7 @@ static void a_connection_of_a_program_spares_the_test(void **)
 	assert_true(kith_closed_may_spare(&d->closed, kith_closed_deadline(&d->closed)));
 	for (int i = 0; i < 3; i++) {
 		use(2, web[2].port);
-		run_s(500);
+		(void)answer_after_s(500);
 	}
 	assert_int_equal(tests[2][SERVICE], 0);
 	run_s(110);

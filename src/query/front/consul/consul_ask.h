@@ -41,6 +41,7 @@ struct kith_consul_ask {
 	kith_us wait;
 	bool only_passing;
 	bool is_known; /* the result of kith_wait_knows_service() */
+	bool is_lookup; /* the items are instances, which the client may call */
 	const struct kith_member *near; /* NULL: in no such order */
 
 	struct kith_consul_item *items; /* owned; until the answer */

@@ -216,6 +216,7 @@ static void answer_offers(struct kith_http_call *c, const struct kith_consul_row
 	if (!is_named(c, "Missing service name") || !kith_consul_ask_read(&ask, c, row))
 		return;
 	ask.is_known = is_known;
+	ask.is_lookup = row != &check_row;
 	if (!kith_consul_ask_is_due(&ask, range.index) || awaits_tests(c, c->params[0]))
 		return;
 	if (kith_consul_ask_decide(&ask, range, NULL, add_instance))
@@ -295,6 +296,7 @@ static void execute_query(struct kith_http_call *c)
 		kith_http_answer(c, 0, NULL); /* as in awaits_tests() */
 		return;
 	}
+	ask.is_lookup = true;
 	kith_failover_select(d, used, ask.only_passing, &f);
 	if (!kith_consul_ask_decide(&ask, f.selection.range, &f.selection, add_usable) ||
 	    !kith_consul_ask_select(&ask))
