@@ -94,6 +94,33 @@ static void a_late_answer_brings_the_repeat_after_the_call_of_its_program(void *
 	assert_int_equal(tests[2][SERVICE], 1);
 }
 
+/* A firewall that rejects has reached host 2, and host 1 gets a new server behind it. */
+static void a_miss_at_another_instance_brings_one_test_at_once(void **)
+{
+	set_results(H1, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
+	(void)answer_after_s(60);
+	set_results(H1 | H2, KITH_DIAL_ACCEPTED, KITH_DIAL_REFUSED);
+	web[1].port = PORT + 9;
+	settle();
+	assert_int_equal(answer_after_s(10), ALL & ~H1 & ~H2);
+	run_s(500);
+	assert_int_equal(tests[3][SERVICE], 2);
+}
+
+/* A new firewall denies only kithd, and then host 1 gets a new server. */
+static void an_old_success_closes_no_new_port(void **)
+{
+	set_results(H1, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
+	web[0].maintenance = true;
+	settle();
+	(void)answer_after_s(300);
+	set_results(REMOTE, KITH_DIAL_ACCEPTED, KITH_DIAL_SILENT);
+	web[1].port = PORT + 9;
+	settle();
+	for (int second = 0; second < 60; second++)
+		assert_int_equal(answer_after_s(1), (REMOTE & ~H1) | 1 << 9);
+}
+
 int main(void)
 {
 	const struct CMUnitTest all[] = {
@@ -101,6 +128,8 @@ int main(void)
 		TEST(a_firewall_that_later_rejects_is_found),
 		TEST(a_replica_is_tested_once_beside_a_port_that_stays_closed),
 		TEST(a_late_answer_brings_the_repeat_after_the_call_of_its_program),
+		TEST(a_miss_at_another_instance_brings_one_test_at_once),
+		TEST(an_old_success_closes_no_new_port),
 	};
 
 	return cmocka_run_group_tests(all, NULL, NULL);
