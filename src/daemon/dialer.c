@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "daemon/daemon.h"
 #include "daemon/runtime/journal_file.h"
+#include "directory/directory_in.h"
 #include "directory/targets.h"
 #include "host/clock.h"
 #include "query/request/wait.h"
@@ -28,6 +29,30 @@ static const struct kith_stored_kind kind = {.name = KITH_STATE_FAMILIES,
 					     .fill = fill,
 					     .restore = restore};
 
+static bool fill_lookups(struct kith_daemon *d, struct kith_kept_batch *batch)
+{
+	for (uint32_t i = 0; i < d->directory.name_count; i++) {
+		const struct kith_name_group *g =
+			kith_name_group_at(d->directory.sets.service_names, i);
+
+		if (g->closed.has_closed && !kith_kept_add(batch, kith_bytes_of(g->name)))
+			return false;
+	}
+	return true;
+}
+
+/* A stored verdict could be outdated, so the new process tests again. */
+static bool restore_lookup(struct kith_daemon *d, struct kith_bytes name)
+{
+	kith_closed_resume(&d->directory, name, kith_clock_now());
+	return true;
+}
+
+static const struct kith_stored_kind lookups_kind = {.name = KITH_STATE_LOOKUPS,
+						     .first_line = "kith-lookups 1\n",
+						     .fill = fill_lookups,
+						     .restore = restore_lookup};
+
 void kith_dialer_configure(struct kith_daemon *d)
 {
 	const bool has_tests = kith_conf_number(d->conf, KITH_OPTION_ANSWERS_FAMILIES) == 0;
@@ -39,14 +64,20 @@ void kith_dialer_configure(struct kith_daemon *d)
 }
 
 /* New tests replace an unreadable file within seconds, so it does not prevent a start. */
-void kith_dialer_restore(struct kith_daemon *d)
+static void restore_file(struct kith_daemon *d, const struct kith_stored_kind *of)
 {
 	struct kith_report why = {0};
 
-	if (kith_stored_restore(d, &kind, &why) != KITH_FILE_OK)
+	if (kith_stored_restore(d, of, &why) != KITH_FILE_OK)
 		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&why)));
 	kith_report_clear(&why);
+}
+
+void kith_dialer_restore(struct kith_daemon *d)
+{
+	restore_file(d, &kind);
 	kith_dialer_configure(d);
+	restore_file(d, &lookups_kind);
 }
 
 static void on_families(void *daemon, const struct kith_path_test *test, int omitted)
@@ -99,6 +130,9 @@ kith_us kith_dialer_turn(struct kith_daemon *d)
 	if (p->stored_revision != families->revision)
 		kith_stored_save(d, &p->file, &kind);
 	p->stored_revision = families->revision;
+	if (p->lookups_revision != d->directory.closed.revision)
+		kith_stored_save(d, &p->lookups_file, &lookups_kind);
+	p->lookups_revision = d->directory.closed.revision;
 	due = kith_path_tests_turn(&p->tests, d->app.t.now);
 	return kith_us_min(due, families->resume_at != 0 ? families->resume_at : KITH_NEVER);
 }

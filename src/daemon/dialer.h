@@ -15,6 +15,8 @@ struct kith_dialer {
 	struct kith_stored
 		last_file; /* the write at the stop, which cannot wait for an earlier one */
 	uint64_t stored_revision;
+	struct kith_stored lookups_file; /* the names of the services with a closed instance */
+	uint32_t lookups_revision;
 };
 
 /* Returns false with errno. */

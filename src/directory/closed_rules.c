@@ -5,7 +5,8 @@
 /* Each miss has two SYNs, and the last three or more. With 10 % loss each way, an open port fails
  * with 0.19^5 = 2e-4, or with 0.19^7 = 9e-6 once it has accepted. */
 enum { FIRST_MISSES = 2, LATER_MISSES = 3 };
-enum { EXCUSES = KITH_PORT_AWAY | KITH_PORT_UNSEEN, OPEN_RESTS = 20, BACKOFF = 4 };
+enum { EXCUSES = KITH_PORT_AWAY | KITH_PORT_UNSEEN, BACKOFF = 4 };
+enum { OPEN_RESTS = 20, IDLE_RESTS = 120 }; /* ten minutes and an hour */
 
 #define REPEAT_US (3 * KITH_SECOND) /* the server may only be restarting */
 #define CLIENT_US (300 * KITH_MS)   /* the program that has looked the service up connects first */
@@ -113,7 +114,9 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 									     : 0;
 	if (kith_port_is_settling(t, facts))
 		return REPEAT_US;
-	if (!matters || has(facts, KITH_PORT_IS_GOSSIP))
+	if (has(facts, KITH_PORT_IDLE))
+		rest_us *= IDLE_RESTS;
+	else if (!matters || has(facts, KITH_PORT_IS_GOSSIP))
 		rest_us *= OPEN_RESTS;
 	if (t->misses == 0 || has(facts, KITH_PORT_IS_GOSSIP))
 		return rest_us;
