@@ -33,9 +33,11 @@ static void resolve_all(const char *service)
 
 static void print(const struct kith_client_answer *answer)
 {
-	for (size_t i = 0; i < answer->count; i++)
+	for (size_t i = 0; i < answer->count; i++) {
 		for (const char *const *a = answer->services[i].addrs; *a != NULL; a++)
-			printf("%s,%u ", *a, (unsigned)answer->services[i].port);
+			printf("%s,", *a);
+		printf("%u ", (unsigned)answer->services[i].port);
+	}
 }
 
 static void pick(struct kith_client *client, const char *service)

@@ -9,6 +9,7 @@ import socket
 import threading
 import time
 
+from grid.judge import Spare
 from grid.machines import BRIDGE, Machine, Program
 from grid.servers import COMPANION, TRIED
 from harness import until
@@ -75,11 +76,15 @@ def domain(instance):
 
 
 def of_rows(rows):
-    return ((address, row["port"]) for row in rows for address in row["addrs"])
+    for row in rows:
+        families = [":" in address for address in row["addrs"]]
+        for rank, address in enumerate(row["addrs"]):
+            yield (Spare if families[rank] in families[:rank] else tuple)((address, row["port"]))
 
 
 def of_words(words):
-    return ((address.strip("[]"), int(port)) for address, port in (word.split(",") for word in words))
+    return of_rows({"addrs": [address.strip("[]") for address in addresses], "port": int(port)}
+                   for *addresses, port in (word.split(",") for word in words))
 
 
 @interface

@@ -11,6 +11,10 @@ CALL_TIMEOUT_S = 3
 CALL_MARK = 1  # lets the caller's own firewall tell a call from a test of kithd
 
 
+class Spare(tuple):
+    """A place after the first of its family in one row. It may be dead, but not a stranger's."""
+
+
 def call(host, place, is_udp):
     """Returns the name of the server that replies there, or None."""
     family = socket.AF_INET6 if ":" in place[0] else socket.AF_INET

@@ -148,7 +148,8 @@ class Trial(World):
             working = [name for name, own in known[cell.case].items()
                        if any(reply(cell, place) == name for place in own)]
             replies = {place: (place if place in working else None) if isinstance(place, str)
-                       else reply(cell, place) for place in sorted(places)}
+                       else reply(cell, place) for place in sorted(places)
+                       if not isinstance(place, judge.Spare) or reply(cell, place)}
             verdict = judge.verdict(list(replies.values()),
                                     working[:1] if cell.interface == "failover" else working)
             results[cell] = Result(verdict, f"replies: {replies}; working: {working}")
