@@ -102,9 +102,10 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 	/* A route may only be changing, and a server that has fallen silent may only be stalled. */
 	const bool may_be_brief =
 		t->has_no_route || (has_worked(t) && t->result == KITH_DIAL_SILENT);
-	const kith_us least_us = may_be_brief					  ? REPEAT_US
-				 : !has_worked(t) && t->result == KITH_DIAL_REFUSED ? START_US
-										    : KITH_PORT_REST_US;
+	const kith_us least_us = may_be_brief ? REPEAT_US
+				 : !has_worked(t) && t->result == KITH_DIAL_REFUSED
+					 ? START_US
+					 : KITH_PORT_REST_US;
 
 	if (t->facts == 0 && has(facts, KITH_PORT_VACANT))
 		return 0;
@@ -120,7 +121,8 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 		rest_us *= OPEN_RESTS;
 	if (t->misses == 0 || has(facts, KITH_PORT_IS_GOSSIP))
 		return rest_us;
-	return kith_us_min(rest_us, kith_us_max(least_us, matters ? missing_us : BACKOFF * missing_us));
+	return kith_us_min(rest_us,
+			   kith_us_max(least_us, matters ? missing_us : BACKOFF * missing_us));
 }
 
 kith_us kith_port_due(const struct kith_port_tests *t, unsigned facts, kith_us rest_us)

@@ -225,8 +225,9 @@ static void apply_listing(struct kith_path_tests *all, kith_us now, struct kith_
 	size_t count = 0;
 
 	if (all->listed == KITH_CONNECTIONS_ACCEPTED) {
-		all->uses_until = now + (c != NULL && c->count == KITH_CONNECTIONS_MAX ? BUSY_GAP_US
-										       : USES_GAP_US);
+		all->uses_until =
+			now +
+			(c != NULL && c->count == KITH_CONNECTIONS_MAX ? BUSY_GAP_US : USES_GAP_US);
 		if (c != NULL)
 			kith_closed_spare(all->directory, now, c->to, c->count);
 	} else if (c != NULL) {
