@@ -226,7 +226,7 @@ def _fail_on_faults():
         faults += path.read_text(errors="replace")
         path.unlink()
     # A process that is killed during its leak check leaves only a warning.
-    if re.search("FAULT: |ERROR: |runtime error", faults):
+    if re.search("FAULT: |ERROR: |runtime error|WARNING: ThreadSanitizer", faults):
         say(faults)
         os._exit(1)  # Python ignores sys.exit() here
 
@@ -237,6 +237,7 @@ def _add_options(variable, options):
 
 # faults.sh explains these options.
 _add_options("ASAN_OPTIONS", "handle_abort=1:verify_asan_link_order=0")
+_add_options("TSAN_OPTIONS", "halt_on_error=1")
 _add_options("UBSAN_OPTIONS", "print_stacktrace=1")
 os.register_at_fork(after_in_child=_running.clear)
 atexit.register(_fail_on_faults)

@@ -27,6 +27,13 @@ unit_tests += %D%/host/test_host_bound
 tests_unit_host_test_host_bound_LDADD = $(host_ldadd)
 tests_unit_host_test_host_bound_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=send
 
+unit_tests += %D%/host/test_host_path_tests
+tests_unit_host_test_host_path_tests_LDADD = libkith_host.la $(tests_unit_directory_test_directory_closed_LDADD) \
+	$(host_ldadd)
+tests_unit_host_test_host_path_tests_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=kith_connections_count_repeats,--wrap=kith_connections_list \
+	-Wl,--wrap=kith_node_inner_address,--wrap=kith_node_report_closed
+
 unit_tests += %D%/host/test_host_seeds
 tests_unit_host_test_host_seeds_LDADD = $(host_ldadd)
 tests_unit_host_test_host_seeds_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,--wrap=kith_node_mesh \
