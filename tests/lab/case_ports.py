@@ -177,6 +177,18 @@ def a_client_at_a_rate_limit_is_not_refused(lab):
     assert call(client, (host.address(), WEB), False) is None, "the limit allows a sixth connection"
 
 
+def a_rejected_port_rests_so_that_a_ban_can_end(lab):
+    client, servers = lab.seeds[0], lab.several("server", 3)
+    deploy(lab, servers, WEB)
+    for host, refusal in zip(servers[1:], ("reject", "reject with tcp reset")):
+        firewall(host, f"tcp dport {WEB} counter {refusal}")
+    lab.boot()
+    until(lambda: named(client, WEB) == {servers[0].address()})
+    for _ in rounds():
+        assert "packets 2 " in servers[1].run("nft", "list", "ruleset"), "a test follows the rejections"
+    assert "packets 2 " not in servers[2].run("nft", "list", "ruleset"), "a reset rests as long"
+
+
 def tell(release, story):
     """Returns its faults."""
     with PortLab(release) as lab:
@@ -193,7 +205,8 @@ stories = [story for story in (clients_keep_the_instances_that_their_dns_host_ma
                                a_sole_server_keeps_its_name_through_restarts,
                                overloaded_servers_do_not_send_all_calls_to_the_last,
                                lookups_of_closed_ports_trip_no_scan_guard,
-                               a_client_at_a_rate_limit_is_not_refused)
+                               a_client_at_a_rate_limit_is_not_refused,
+                               a_rejected_port_rests_so_that_a_ban_can_end)
            if story.__name__ in sys.argv[1:] or not sys.argv[1:]]
 with tempfile.TemporaryDirectory(prefix="kith-ports.") as scratch:
     built = Release(BUILD, scratch)
