@@ -8,10 +8,10 @@ import fnmatch
 from pathlib import Path
 
 from grid import cells, runner, table
-from grid.judge import RIGHT
+from grid.judge import OMITS, RIGHT
 from harness import check_none, finish, say
 
-UNCOVERED = "hidden-by-a-lost-host"  # wrong.txt explains why these cells were right before
+PRICES = {"redirect-for-containers"}  # the causes of new omissions, which NEWS.md names
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("kith", help="an installed prefix, or a build directory")
@@ -40,8 +40,13 @@ for cause, count in causes.most_common():
 if options.previous:
     former = runner.run_grid(options.previous, cases)
     right = [cell for cell, result in former.items() if result.verdict == RIGHT]
-    say(f"{len(right)} cells are right in the previous release")
-    check_none("wrong.txt lists no cell that is right in the previous release",
-               table.rows({cell: listed[cell].verdict for cell in right
-                           if cell in listed and listed[cell].cause != UNCOVERED}))
+    worse = {cell: results[cell].verdict for cell in right if results[cell].verdict != RIGHT}
+    omitted = {cell: verdict for cell, verdict in worse.items() if verdict == OMITS}
+    say(f"in the previous release: {runner.count(former)}")
+    say(f"{len(omitted)} of its right cells now omit an instance")
+    check_none("no cell that was right names a dead address or a stranger",
+               table.rows({cell: verdict for cell, verdict in worse.items() if cell not in omitted}))
+    check_none("each new omission is a price that NEWS.md names",
+               table.rows({cell: OMITS for cell in omitted
+                           if cell not in listed or listed[cell].cause not in PRICES}))
 finish()

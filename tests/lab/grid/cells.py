@@ -48,12 +48,18 @@ PINNED = parse(
     "no-udp wildcard embedded none",
     "no-udp wildcard register nat-is-one-to-one",
     "no-udp wildcard register firewall-bars-laptop",
+    "lan forwarded register none",
+    "lan forwarded register server-dies",
+    "lan forwarded check server-restarts",
+    "lan written-address run none",
+    "lan written-address register server-dies",
+    "lan written-address check firewall-closes",
 )
 
 # These values occur only in PINNED, because a case for each of their pairs would cost more than it shows.
 UNPAIRED = {"ipv6-between", "office-ipv6", "quiet-tunnel", "shops", "udp-and-tcp", "kithd-is-denied",
             "firewall-opens-only-udp", "nat-has-two-uplinks", "nat-has-a-pool", "nat-forwards-ports",
-            "no-udp", "nat-is-one-to-one", "firewall-bars-laptop"}
+            "no-udp", "nat-is-one-to-one", "firewall-bars-laptop", "forwarded", "written-address"}
 
 # The quick tests run these, which settle within seconds.
 SLICE = parse(

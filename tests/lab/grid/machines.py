@@ -154,7 +154,6 @@ class World(Lab):
         self.owners_site = None
         self.devices_site = None  # for external servers; by default that of the owners
         self.remote = {}  # the site and the options of kith admit of each asker in another site
-        self.optional_site = None  # a kithd there that never becomes ready only makes its cells wrong
         self.refusal = "drop"  # how a closed firewall answers
         self.is_firewalled = False  # the owners open only the gossip port
         sysctl("ipv4/conf/all/send_redirects", 0)

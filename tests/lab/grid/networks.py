@@ -139,4 +139,3 @@ def no_udp(world):
     world.seeds = [world.add("hub", centre), world.add("hub-2", centre)]
     world.owners_site = world.net.routed("203.0.113.")
     world.remote["laptop"] = [hotel, "--absence", "sleep"]
-    world.optional_site = hotel

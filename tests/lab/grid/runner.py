@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Runs labs side by side, and holds their verdicts against wrong.txt."""
 
+import collections
 import itertools
 import multiprocessing
 import os
@@ -12,7 +13,7 @@ import traceback
 from pathlib import Path
 
 from grid import table
-from grid.judge import RIGHT
+from grid.judge import DEAD, OMITS, RIGHT, STRANGER
 from grid.release import Release
 from grid.trial import Trial
 from harness import check, check_none, say, skip_all
@@ -82,6 +83,12 @@ def explain(cells, results, verdicts):
     return "\n".join(table.rows(verdicts) + evidence[::len(evidence) // EVIDENCE_MAX + 1])
 
 
+def count(results):
+    counts = collections.Counter(result.verdict for result in results.values())
+    return f"of {len(results)} cells, {counts[RIGHT]} are right, {counts[DEAD]} dead, " \
+           f"{counts[STRANGER]} name a stranger, and {counts[OMITS]} omit an instance"
+
+
 def compare(results, listed):
     """Claims that exactly the listed cells are wrong."""
     changed = [cell for cell, result in results.items() if result.verdict != listed_verdict(listed, cell)]
@@ -91,4 +98,4 @@ def compare(results, listed):
           explain(wrong, results, {cell: results[cell].verdict for cell in wrong}))
     check("no cell of wrong.txt is right", not mended,
           explain(mended, results, {cell: listed[cell].verdict for cell in mended}))
-    say(f"{sum(result.verdict == RIGHT for result in results.values())} of {len(results)} cells are right")
+    say(count(results))

@@ -24,6 +24,8 @@ class Server:
     rule: str = ""  # for the NAT of its host
     is_udp: bool = False  # its clients call over UDP
     companion: str = "tcp :: {port}"  # the steps of the service's other servers
+    is_forwarded: bool = False  # its companion has the rule too, and both apply it to their own calls
+    has_address: bool = False  # it and its companion are registered with their host's address
     is_activated: bool = False
     is_external: bool = False  # such a server needs a check
 
@@ -38,6 +40,9 @@ SERVERS = {
     # As under Docker, a proxy on the host serves the calls that the rule misses.
     "published": Server("enter {container} tcp :: {inner} enter {host} tcp :: {port}",
                         rule=f"iifname != docker0 tcp dport {{port}} dnat ip to {CONTAINER}:{{inner}}"),
+    "forwarded": Server("tcp :: {inner}", check="{inner}", rule="tcp dport {port} redirect to :{inner}",
+                        companion="tcp :: {inner}", is_forwarded=True),
+    "written-address": Server("tcp :: {port}", has_address=True),
     "udp": Server("udp :: {port}", check="", is_udp=True, companion="udp :: {port}"),
     "udp-and-tcp": Server("udp :: {port} tcp :: {port}", is_udp=True,
                           companion="udp :: {port} tcp :: {port}"),
@@ -60,8 +65,12 @@ class Instance:
         if self.server.is_external and "--external" not in owner.admission:
             owner.admission.append("--external")
         if self.server.rule:
-            nft(owner.namespace, "table inet ports { chain c { type nat hook prerouting priority -100; "
-                f"fib daddr type local {self.fill(self.server.rule)}; }}; }}")
+            self.add_rule(owner)
+
+    def add_rule(self, host):
+        for hook in ["prerouting"] + ["output"] * self.server.is_forwarded:
+            nft(host.namespace, f"table inet ports {{ chain nat_{hook} {{ type nat hook {hook} "
+                f"priority -100; fib daddr type local {self.fill(self.server.rule)}; }}; }}")
 
     def fill(self, text):
         return text.format(port=self.port, inner=self.port + INNER_OFFSET, device=self.host.address(),
@@ -70,8 +79,17 @@ class Instance:
     def define(self):
         """Runs before the owner starts."""
 
+    def define_companion(self, host):
+        host.configure(f"[service.{self.service}]", f"port = {self.port}", f"tag = {COMPANION}",
+                       *[f"address = {host.address()}"] * self.server.has_address)
+        if self.server.is_forwarded:
+            self.add_rule(host)
+
     def register(self):
         """Runs once the owner is ready."""
+
+    def flags(self):
+        return ["--tag", TRIED, *["--addr", self.host.address()] * self.server.has_address]
 
     def wrapper(self):
         return []
@@ -104,7 +122,7 @@ class Instance:
 
 class Registered(Instance):
     def register(self):
-        assert self.owner.succeeds("register", f"{self.service}:{self.port}", "--tag", TRIED)
+        assert self.owner.succeeds("register", f"{self.service}:{self.port}", *self.flags())
 
 
 class Checked(Instance):
@@ -114,9 +132,10 @@ class Checked(Instance):
         return f"check.exec = test -e {self.marker} || exit 2"
 
     def define(self):
-        external = ["external = yes", f"address = {self.host.address()}"] * self.server.is_external
+        has_address = self.server.is_external or self.server.has_address
         self.owner.configure(f"[service.{self.service}]", f"port = {self.port}", f"tag = {TRIED}",
-                             self.check(), *external)
+                             self.check(), *["external = yes"] * self.server.is_external,
+                             *[f"address = {self.host.address()}"] * has_address)
 
 
 class Warned(Checked):
@@ -128,7 +147,7 @@ class Warned(Checked):
 
 class Run(Instance):
     def wrapper(self):
-        return self.owner.command("run", "--service", f"{self.service}:{self.port}", "--tag", TRIED, "--")
+        return self.owner.command("run", "--service", f"{self.service}:{self.port}", *self.flags(), "--")
 
 
 class Embedded(Instance):

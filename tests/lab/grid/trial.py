@@ -33,7 +33,6 @@ class Trial(World):
         super().__init__(release)
         self.cases, self.cells = cases, cells_of(cases)
         self.instances, self.owners, self.askers, self.events = {}, {}, {}, []
-        self.unready = set()  # the hosts whose answers count as empty
         self.callers = concurrent.futures.ThreadPoolExecutor(CALLS_MAX)
         os.environ["LD_LIBRARY_PATH"] = str(release.libs)
 
@@ -89,7 +88,7 @@ class Trial(World):
     def define(self, instance):
         service = instance.service
         instance.define()
-        self.seeds[0].configure(f"[service.{service}]", f"port = {instance.port}", f"tag = {COMPANION}")
+        instance.define_companion(self.seeds[0])
         for host in {self.asker_of(cell).daemon for cell in self.cells if cell.case == instance.case}:
             host.configure(f"[failover.{service}]", f"try = {service} tag={TRIED}", f"try = {service}")
 
@@ -100,9 +99,8 @@ class Trial(World):
             for host in hosts:
                 host.start()
             for host in hosts:
-                if not (host.is_embedded or host.succeeds("wait", "ready", "--for", f"{BOUND_S - 1}s")):
-                    assert host.site is self.optional_site, f"{host.name} is not ready"
-                    self.unready.add(host)
+                assert host.is_embedded or host.succeeds("wait", "ready", "--for", f"{BOUND_S - 1}s"), \
+                    f"{host.name} is not ready"
         for instance in self.instances.values():
             instance.start()
             instance.register()
@@ -116,8 +114,6 @@ class Trial(World):
     # ---- lookups and calls
 
     def look_up(self, cell):
-        if self.asker_of(cell).daemon in self.unready:
-            return set()
         try:
             return set(INTERFACES[cell.interface](self.asker_of(cell), self.instances[cell.case]))
         except NotReady:
