@@ -44,7 +44,11 @@ static bool fill_lookups(struct kith_daemon *d, struct kith_kept_batch *batch)
 /* A stored verdict could be outdated, so the new process tests again. */
 static bool restore_lookup(struct kith_daemon *d, struct kith_bytes name)
 {
-	kith_closed_resume(&d->directory, name, kith_clock_now());
+	struct kith_name_group *g = kith_name_group_find(d->directory.sets.service_names, name);
+
+	(void)kith_closed_look_up(&d->directory, name, kith_clock_now());
+	if (g != NULL)
+		g->closed.has_closed = true;
 	return true;
 }
 
@@ -130,9 +134,9 @@ kith_us kith_dialer_turn(struct kith_daemon *d)
 	if (p->stored_revision != families->revision)
 		kith_stored_save(d, &p->file, &kind);
 	p->stored_revision = families->revision;
-	if (p->lookups_revision != d->directory.closed.revision)
+	if (d->directory.closed.has_name_news)
 		kith_stored_save(d, &p->lookups_file, &lookups_kind);
-	p->lookups_revision = d->directory.closed.revision;
+	d->directory.closed.has_name_news = false;
 	due = kith_path_tests_turn(&p->tests, d->app.t.now);
 	return kith_us_min(due, families->resume_at != 0 ? families->resume_at : KITH_NEVER);
 }

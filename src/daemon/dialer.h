@@ -16,7 +16,6 @@ struct kith_dialer {
 		last_file; /* the write at the stop, which cannot wait for an earlier one */
 	uint64_t stored_revision;
 	struct kith_stored lookups_file; /* the names of the services with a closed instance */
-	uint32_t lookups_revision;
 };
 
 /* Returns false with errno. */

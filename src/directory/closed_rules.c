@@ -102,10 +102,10 @@ static kith_us gap_of(const struct kith_port_tests *t, unsigned facts, kith_us r
 	/* A route may only be changing, and a server that has fallen silent may only be stalled. */
 	const bool may_be_brief =
 		t->has_no_route || (has_worked(t) && t->result == KITH_DIAL_SILENT);
+	const bool may_start = !has_worked(t) && t->result == KITH_DIAL_REFUSED;
 	const kith_us least_us = may_be_brief ? REPEAT_US
-				 : !has_worked(t) && t->result == KITH_DIAL_REFUSED
-					 ? START_US
-					 : KITH_PORT_REST_US;
+				 : may_start  ? START_US
+					      : KITH_PORT_REST_US;
 
 	if (t->facts == 0 && has(facts, KITH_PORT_VACANT))
 		return 0;

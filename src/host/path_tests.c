@@ -51,7 +51,9 @@ bool kith_path_tests_open(struct kith_path_tests *all)
 		return false;
 	kith_list_init(&all->running);
 	all->ends_at = KITH_NEVER;
-	return true;
+	all->listed_fd = eventfd(0, EFD_CLOEXEC);
+	return all->listed_fd >= 0 && epoll_ctl(all->fd, EPOLL_CTL_ADD, all->listed_fd,
+						&(struct epoll_event){.events = EPOLLIN}) == 0;
 }
 
 /* --- one test --- */
@@ -190,13 +192,13 @@ static void finish(struct kith_path_tests *all, kith_us now, struct running *r)
 static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
 {
 	struct running *r = d->of;
-	struct tcp_info info = {.tcpi_segs_in = 1};
+	struct tcp_info info;
 	int error = EIO;
 
 	(void)getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
-	if (error == ECONNREFUSED)
-		(void)getsockopt(d->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
-	r->test.is_rejected |= info.tcpi_segs_in == 0; /* a reset would count as a segment */
+	if (error == ECONNREFUSED &&
+	    getsockopt(d->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)}) == 0)
+		r->test.is_rejected |= info.tcpi_segs_in == 0; /* a reset counts as a segment */
 	if (error == 0 && kith_tcp_abort_self_connection(d->fd))
 		error = ECONNREFUSED;
 	hang_up(all, d);
@@ -222,12 +224,11 @@ static bool is_under_test(const struct kith_path_tests *all, const struct kith_a
 /* Frees the listing, which may be NULL. */
 static void apply_listing(struct kith_path_tests *all, kith_us now, struct kith_connections *c)
 {
+	const bool is_full = c != NULL && c->count == KITH_CONNECTIONS_MAX;
 	size_t count = 0;
 
 	if (all->listed == KITH_CONNECTIONS_ACCEPTED) {
-		all->uses_until =
-			now +
-			(c != NULL && c->count == KITH_CONNECTIONS_MAX ? BUSY_GAP_US : USES_GAP_US);
+		all->uses_until = now + (is_full ? BUSY_GAP_US : USES_GAP_US);
 		if (c != NULL)
 			kith_closed_spare(all->directory, now, c->to, c->count);
 	} else if (c != NULL) {
@@ -253,26 +254,15 @@ static struct kith_connections *end_listing(struct kith_path_tests *all)
 	void *c = NULL;
 
 	(void)pthread_join(all->lister, &c);
-	(void)epoll_ctl(all->fd, EPOLL_CTL_DEL, all->listed_fd, NULL);
-	close(all->listed_fd);
+	(void)eventfd_read(all->listed_fd, &(eventfd_t){});
 	all->is_listing = false;
 	return c;
 }
 
-/* A listing that lacks a descriptor or a thread finds no connection. */
-static void start_listing(struct kith_path_tests *all, kith_us now, enum kith_connection_kind kind)
+static void start_listing(struct kith_path_tests *all, enum kith_connection_kind kind)
 {
 	all->listed = kind;
-	all->listed_fd = eventfd(0, EFD_CLOEXEC);
-	all->is_listing = all->listed_fd >= 0 &&
-			  epoll_ctl(all->fd, EPOLL_CTL_ADD, all->listed_fd,
-				    &(struct epoll_event){.events = EPOLLIN}) == 0 &&
-			  kith_thread_start(&all->lister, list_connections, all) == 0;
-	if (all->is_listing)
-		return;
-	if (all->listed_fd >= 0)
-		close(all->listed_fd);
-	apply_listing(all, now, NULL);
+	all->is_listing = kith_thread_start(&all->lister, list_connections, all) == 0;
 }
 
 /* --- all tests --- */
@@ -329,7 +319,7 @@ static void look_for_hangs(struct kith_path_tests *all, kith_us now)
 	all->repeated_syns = kith_connections_count_repeats();
 	all->look_at = now + (all->repeated_syns != former ? LIST_GAP_US : LOOK_GAP_US);
 	if (all->repeated_syns != former)
-		start_listing(all, now, KITH_CONNECTIONS_HANGING);
+		start_listing(all, KITH_CONNECTIONS_HANGING);
 }
 
 /* Without room for a further test, the end of a running one brings the next turn. So does the end of
@@ -353,7 +343,7 @@ kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now)
 	/* A client may use all the connections that a server's rate limit allows this host. */
 	if (!all->is_listing && now >= all->uses_until && kith_closed_may_spare(&d->closed, now) &&
 	    has_room_for_port(all))
-		start_listing(all, now, KITH_CONNECTIONS_ACCEPTED);
+		start_listing(all, KITH_CONNECTIONS_ACCEPTED);
 	if (all->is_listing)
 		return due;
 	if (has_room_for_port(all) && kith_closed_next(d, now, &test))
@@ -377,6 +367,8 @@ void kith_path_tests_close(struct kith_path_tests *all)
 		next = l->next;
 		release(all, running_of(l));
 	}
+	if (all->listed_fd >= 0)
+		close(all->listed_fd);
 	close(all->fd);
 	all->running = (struct kith_link){0};
 }
