@@ -89,9 +89,16 @@ void kith_tcp_short_segments(int fd)
 	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_MAXSEG, SEGMENT);
 }
 
+static const struct linger reset = {.l_onoff = 1};
+
+void kith_tcp_hide_from_server(int fd)
+{
+	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_QUICKACK, 0);
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+}
+
 bool kith_tcp_abort_self_connection(int fd)
 {
-	static const struct linger reset = {.l_onoff = 1};
 	const struct kith_addr local = kith_sockaddr_local(fd), peer = kith_sockaddr_peer(fd);
 
 	if (peer.family == 0 || !kith_addr_eq(&local, &peer))

@@ -54,6 +54,9 @@ void kith_listens_close(struct kith_listens *l);
 
 /* Limits TCP packets to 1280 bytes, like datagrams, so that an MTU black hole does no harm. */
 void kith_tcp_short_segments(int fd);
+/* Call it before connect(2). A prompt close then sends a reset in place of the handshake's last packet,
+ * so the server sees no client. MySQL and MariaDB block a host that connects and never logs in. */
+void kith_tcp_hide_from_server(int fd);
 /* If nothing listens on a local port, the kernel may choose it as the source, and connect the socket
  * to itself. Returns true for such a socket, and makes its close free the port at once. */
 bool kith_tcp_abort_self_connection(int fd);

@@ -49,6 +49,7 @@ static int dial(struct kith_job *job, const struct kith_addr *a)
 
 	if (fd < 0)
 		return errno;
+	kith_tcp_hide_from_server(fd);
 	if (connect(fd, (const struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS) {
 		const int error = errno;
 

@@ -2,6 +2,7 @@
 #include "daemon/checks/life.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
+#include "host/sockets.h"
 #include <errno.h>
 #include <unistd.h>
 
@@ -50,6 +51,7 @@ static void dial(struct kith_life_test *t, struct ev_loop *loop)
 
 	if (fd < 0)
 		return;
+	kith_tcp_hide_from_server(fd);
 	if (connect(fd, (const struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS) {
 		close(fd);
 		return;
