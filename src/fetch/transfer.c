@@ -133,6 +133,11 @@ static bool conclude_grpc(struct kith_transfer *t, long http_status)
 			t->error[0] != '\0' ? t->error : kith_grpc_status_name(t->grpc_status));
 }
 
+static bool has_fallen_behind(const struct kith_transfer *t)
+{
+	return t->lost_ms > t->request.timeout_ms / 4;
+}
+
 /* A request without a response counts against the service, unless kith-check may be the cause. */
 static bool conclude_failure(struct kith_transfer *t, CURLcode code, const char *detail)
 {
@@ -146,7 +151,7 @@ static bool conclude_failure(struct kith_transfer *t, CURLcode code, const char 
 		return conclude(t, KITH_FETCH_SKIPPED, "kith-check cannot open a socket", "");
 	if (t->refused_machine && code == CURLE_COULDNT_CONNECT)
 		return conclude(t, 0, "redirected to another machine", "");
-	if (!is_refused && t->lost_ms > t->request.timeout_ms / 4)
+	if (!is_refused && has_fallen_behind(t))
 		return conclude(t, KITH_FETCH_SKIPPED, "kith-check fell behind", "");
 	return conclude(t, 0, t->error[0] != '\0' ? t->error : curl_easy_strerror(code), detail);
 }
@@ -242,6 +247,9 @@ static bool set_http(struct kith_transfer *t)
 
 	/* RFC 9112, section 9.3, requires this header of a client that keeps no connection. */
 	if (!add_headers(t) || !add_default_header(t, "Connection: close"))
+		return false;
+	/* This asks for a plain body, and makes libcurl decode one that is compressed anyway. */
+	if (*r->contains != '\0' && !t->skips_decoding && !SET(t, ACCEPT_ENCODING, "identity"))
 		return false;
 	if (strcmp(r->method, "HEAD") == 0)
 		return SET(t, NOBODY, 1L);
@@ -474,6 +482,14 @@ bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->status);
 	if (is_redirect(t))
 		return follow(t, multi);
+	/* Some servers label a plain body wrongly, as in "Content-Encoding: UTF-8". */
+	if (code == CURLE_BAD_CONTENT_ENCODING && !t->skips_decoding) {
+		t->skips_decoding = true;
+		return send_request(t, multi);
+	}
+	if (code == CURLE_OPERATION_TIMEDOUT && !kith_search_is_over(&t->search) &&
+	    has_fallen_behind(t))
+		return conclude_failure(t, code, "");
 	if (t->request.kind == KITH_FETCH_GRPC &&
 	    (code == CURLE_GOT_NOTHING || code == CURLE_HTTP2))
 		return conclude_failure(t, code, " (does the port serve gRPC?)");

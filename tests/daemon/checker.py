@@ -4,10 +4,12 @@
 
 import base64
 import contextlib
+import gzip
 import os
 import pathlib
 import re
 import shutil
+import select
 import signal
 import socket
 import ssl
@@ -22,7 +24,8 @@ from interop import BUILD, PATIENCE_S, Daemon, until
 PROGRAM = os.environ.setdefault("KITH_CHECK", f"{BUILD}/kith-check")
 OK = b"HTTP/1.1 200 OK\r\n"
 EMPTY = OK + b"Content-Length: 0\r\n\r\n"
-FAILED, SKIPPED = 0, 1  # the statuses of fetch/words.h
+FAILED, SKIPPED, LACKS_TEXT = 0, 1, 1000  # the statuses of fetch/words.h
+WANTS_UP = "contains=" + b"UP".hex()
 # Stops its process before each of the first two connections to PORT.
 STOPPER_C = """#include <netinet/in.h>
 #include <signal.h>
@@ -205,6 +208,17 @@ def the_server_can_finish_its_body(stack):
     assert checker.ask(serve(flood))[0] == 200
 
 
+def a_body_is_searched_whatever_its_coding(stack):
+    checker, plain = Checker(stack), b"UP " * 100
+    assert b"UP" not in gzip.compress(plain, mtime=0)
+    for coding, body, status in [(b"gzip", gzip.compress(plain, mtime=0), 200),
+                                 (b"gzip", gzip.compress(b"DOWN", mtime=0), 200 + LACKS_TEXT),
+                                 (b"gzip", plain, 200), (b"UTF-8", plain, 200),
+                                 (b"UTF-8", b"DOWN", 200 + LACKS_TEXT)]:
+        head = OK + b"Content-Encoding: %s\r\nContent-Length: %d\r\n\r\n" % (coding, len(body))
+        assert checker.ask(serve(sends(head + body)), WANTS_UP)[0] == status, (coding, body)
+
+
 def a_request_is_sent_as_it_was_meant(stack):
     kithd, requests = start_kithd(stack, "meant"), []
     url = serve(lambda peer, request: requests.append(request) or peer.sendall(EMPTY))
@@ -249,6 +263,24 @@ def a_timeout_counts_only_if_kith_check_kept_up(stack):
     until(lambda: checker.ask(silent, timeout_ms=200)[0] == FAILED)
 
 
+def a_late_body_counts_only_if_kith_check_kept_up(stack):
+    def respond(peer, _):
+        peer.sendall(OK + b"Content-Length: 2\r\n\r\n")
+        asked.set()
+
+    checker, asked = Checker(stack), threading.Event()
+    bodiless = serve(respond)
+    checker.send(bodiless, WANTS_UP, timeout_ms=1000)
+    assert asked.wait(PATIENCE_S)
+    # kith-check reads the first head no later than that of this request.
+    assert checker.ask(serve(sends(EMPTY)))[0] == 200
+    checker.process.send_signal(signal.SIGSTOP)
+    time.sleep(1)  # the fault: a pause as long as the timeout
+    checker.process.send_signal(signal.SIGCONT)
+    assert checker.receive() == (SKIPPED, "kith-check fell behind")
+    until(lambda: checker.ask(bodiless, WANTS_UP, timeout_ms=200)[0] == 200 + LACKS_TEXT)
+
+
 def start_kithd(stack, name):
     os.mkdir(name)
     kithd = Daemon(os.path.abspath(name))
@@ -258,6 +290,19 @@ def start_kithd(stack, name):
 
 def counter(kithd, name):
     return int(re.search(rf"^kith_checks_{name}_total (\d+)", kithd.ask("/metrics"), re.M)[1])
+
+
+def a_server_does_not_see_a_tcp_check(stack):
+    """A busy kithd may close too late, so one unseen check is enough."""
+    def is_unseen():
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            port = server.getsockname()[1]
+            kithd.kith("register", f"db{port}", f"--check-tcp={port}", "--check-interval=1h")
+            kithd.kith("wait", f"service db{port}>=1")
+            return not select.select([server], [], [], 0)[0]
+
+    kithd = start_kithd(stack, "unseen")
+    until(is_unseen)
 
 
 def a_check_keeps_its_state_while_kith_check_stands_still(stack):
@@ -317,7 +362,8 @@ CASES = [the_bundle_is_read_once_and_after_each_change, a_trusted_certificate_ne
          the_hashed_directory_is_trusted_beside_the_bundle, the_status_decides_whatever_the_body_does,
          the_server_can_finish_its_body, a_request_is_sent_as_it_was_meant,
          grpc_offers_only_http2, a_burst_is_answered_while_it_is_worked_off,
-         a_timeout_counts_only_if_kith_check_kept_up,
+         a_timeout_counts_only_if_kith_check_kept_up, a_late_body_counts_only_if_kith_check_kept_up,
+         a_body_is_searched_whatever_its_coding, a_server_does_not_see_a_tcp_check,
          a_check_keeps_its_state_while_kith_check_stands_still, a_check_fails_if_kith_check_keeps_exiting,
          a_check_keeps_its_state_while_kithd_stands_still]
 
