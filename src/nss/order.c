@@ -2,6 +2,7 @@
 #include "nss/order.h"
 
 #include <errno.h>
+#include <linux/rtnetlink.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -54,8 +55,9 @@ static void map(const uint8_t four[4], uint8_t six[16])
 	memcpy(six + 12, four, 4);
 }
 
-/* Returns how many bits the address shares with the source that the kernel chooses. It sends nothing. */
-static int rank_six(int fd, const uint8_t six[16])
+/* Returns how many bits the address shares with the source that the kernel chooses. It sends nothing.
+ * Unless `source` is NULL, it gets the last four bytes of that source. */
+static int rank_six(int fd, const uint8_t six[16], uint8_t *source)
 {
 	static const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
 	struct sockaddr_in6 to = {.sin6_family = AF_INET6}, from = {};
@@ -67,6 +69,8 @@ static int rank_six(int fd, const uint8_t six[16])
 	    getsockname(fd, (struct sockaddr *)&from, &len) != 0 ||
 	    connect(fd, &nowhere, sizeof(nowhere)) != 0)
 		return NO_ROUTE;
+	if (source != NULL)
+		memcpy(source, from.sin6_addr.s6_addr + 12, 4);
 	for (int i = 0; i < 16; i++)
 		if (from.sin6_addr.s6_addr[i] != six[i])
 			return 8 * i +
@@ -74,36 +78,61 @@ static int rank_six(int fd, const uint8_t six[16])
 	return OWN;
 }
 
-static int rank_four(int fd, const uint8_t four[4])
+static int rank_four(int fd, const uint8_t four[4], uint8_t *source)
 {
 	uint8_t six[16];
 
 	map(four, six);
-	return rank_six(fd, six);
+	return rank_six(fd, six, source);
 }
 
-/* glibc reads the subnets only on a host that has some IPv6 address, and such a host has a route to
- * multicast groups. On other hosts, only the host's own address overtakes. */
-static bool glibc_knows_subnets(int fd)
+/*
+ * Reads the prefix length of each source from netlink, as glibc does. Returns false if glibc goes
+ * without them: netlink is forbidden, or the host has no IPv6 address besides loopback.
+ * - The kernel lists IPv4 before IPv6, and each row begins with IFA_ADDRESS.
+ * - On a point-to-point link, that is the peer's address, so glibc finds no subnet for the source.
+ */
+static bool read_subnets(uint8_t sources[][4], uint8_t *bits, size_t count)
 {
-	static const uint8_t group[16] = {0xFF, 0x0E, [15] = 1};
+	static const struct {
+		struct nlmsghdr head;
+		struct ifaddrmsg body;
+	} request = {.head = {sizeof(request), RTM_GETADDR, NLM_F_REQUEST | NLM_F_DUMP, 0, 0}};
+	const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	bool goes_on = fd >= 0 && send(fd, &request, sizeof(request), 0) > 0, has_six = false;
+	struct nlmsghdr in[8192 / sizeof(struct nlmsghdr)];
+	ssize_t len;
 
-	return rank_six(fd, group) != NO_ROUTE;
+	while (goes_on && (len = recv(fd, in, sizeof(in), 0)) > 0)
+		for (struct nlmsghdr *h = in; goes_on && NLMSG_OK(h, len); h = NLMSG_NEXT(h, len)) {
+			const struct ifaddrmsg *m = NLMSG_DATA(h);
+			const int family = h->nlmsg_type == RTM_NEWADDR ? m->ifa_family : AF_UNSPEC;
+			const void *address = RTA_DATA(IFA_RTA(m));
+
+			for (size_t i = 0; family == AF_INET && i < count; i++)
+				if (memcmp(address, sources[i], 4) == 0)
+					bits[i] = m->ifa_prefixlen;
+			has_six = family == AF_INET6 && memcmp(address, &in6addr_loopback, 16) != 0;
+			goes_on = family != AF_UNSPEC && !has_six;
+		}
+	if (fd >= 0)
+		close(fd);
+	return has_six;
 }
 
-/* glibc ranks only the IPv4 addresses in the caller's subnet, and SO_DONTROUTE refuses the others.
- * Returns whether the ranks differ. */
+/* glibc ranks only the IPv4 addresses in the subnet of their source. Without that subnet, only the
+ * host's own address overtakes. Returns whether the ranks differ. */
 static bool rank_all_four(int fd, const struct kith_nss_addrs *four, int ranks[KITH_NSS_ADDRS_MAX])
 {
-	const bool knows_subnets = glibc_knows_subnets(fd);
-	bool differ = false;
+	uint8_t sources[KITH_NSS_ADDRS_MAX][4] = {}, bits[KITH_NSS_ADDRS_MAX] = {};
+	bool differ = false, has_subnets;
 
-	if (setsockopt(fd, SOL_SOCKET, SO_DONTROUTE, &(int){1}, sizeof(int)) != 0)
-		return false;
+	for (size_t i = 0; i < four->count; i++)
+		ranks[i] = rank_four(fd, four->all[i], sources[i]);
+	has_subnets = read_subnets(sources, bits, four->count);
 	for (size_t i = 0; i < four->count; i++) {
-		const int rank = rank_four(fd, four->all[i]);
-
-		ranks[i] = knows_subnets || rank == OWN ? rank : NO_ROUTE;
+		if (ranks[i] < (has_subnets && bits[i] > 0 ? OWN - 32 + bits[i] : OWN))
+			ranks[i] = NO_ROUTE;
 		differ |= ranks[i] != ranks[0];
 	}
 	return differ;
@@ -123,13 +152,13 @@ static bool may_use_four(void)
 
 static void omit_overtakers(int fd, struct kith_nss_addrs *six)
 {
-	const int first = rank_six(fd, six->all[0]);
+	const int first = rank_six(fd, six->all[0], NULL);
 	size_t kept = 1;
 
 	if (first == NO_ROUTE || first == OWN || !may_use_four())
 		return;
 	for (size_t i = 1; i < six->count; i++)
-		if (rank_six(fd, six->all[i]) <= first)
+		if (rank_six(fd, six->all[i], NULL) <= first)
 			memmove(six->all[kept++], six->all[i], 16);
 	six->count = kept;
 }
@@ -163,7 +192,7 @@ static void arrange(int fd, enum habit program, struct kith_nss_addrs *six,
 
 	/* Under net.ipv6.bindv6only, no mapped address works. Without a route to the first address, glibc
 	 * must be free to put another IPv4 address first, because Java tries no other. */
-	if (rank_four(fd, four->all[0]) == NO_ROUTE)
+	if (rank_four(fd, four->all[0], NULL) == NO_ROUTE)
 		return;
 	/* Instances behind one NAT share an IPv4 address. */
 	if (six->is_choice && six->count > 1 && four->count >= six->count)

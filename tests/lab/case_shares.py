@@ -73,6 +73,20 @@ def check_preference(office):
                          dict.fromkeys(names.split(), 1 / len(names.split())))
 
 
+def check_prefixes(office, plain):
+    """glibc takes the subnet from the caller's address, whatever the routes are."""
+    client, own = Group([office.client]), ipv4(office.client)
+    client.ip(f"addr add {own}/32 dev lan", f"addr del {own}/24 dev lan", "route add 10.9.0.0/24 dev lan")
+    check_plain(office, "a caller with a /32 address gets the plain list", plain, WEB)
+    client.ip("route del 10.9.0.0/24", f"addr add {own} peer 10.9.0.0/24 dev lan",
+              f"addr del {own}/32 dev lan")
+    check_plain(office, "so does one on a point-to-point link", plain, WEB)
+    client.ip(f"addr del {own} peer 10.9.0.0/24 dev lan", f"addr add {own}/24 dev lan noprefixroute",
+              f"route add 10.9.0.0/24 via {plain[0]} dev lan onlink")
+    office.title += ", through a gateway"
+    check_choice(office, WEB)
+
+
 def ipv4_subnet(office):
     plain = [ipv4(host) for host in office.servers]
     check_canary(office, "Python", PYTHON)
@@ -83,6 +97,7 @@ def ipv4_subnet(office):
     check_without(office, "AF_INET6", plain)
     with office.setting("ipv6/bindv6only"):
         check_plain(office, "bindv6only gets the plain list", plain, WEB)
+    check_without(office, "AF_NETLINK", plain)
     check_preference(office)
 
     near = f"near.service.{DOMAIN}"
@@ -98,6 +113,8 @@ def ipv4_subnet(office):
     Group([office.client]).ip(f"route add unreachable {plain[2]}")
     check("an address without a route is never the first plain one",
           all([a for a in each if MAPPED not in a][0] != plain[2] for each in office.lists(near)))
+    Group([office.client]).ip(f"route del unreachable {plain[2]}")
+    check_prefixes(office, plain)
 
 
 def check_many(office):
