@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void list_addrs(struct kith_own_addrs *own)
+void kith_own_addrs_read(struct kith_own_addrs *own)
 {
 	struct ifaddrs *all = NULL;
 	size_t capacity = 1;
 
-	if (getifaddrs(&all) != 0)
+	if (own->all != NULL || getifaddrs(&all) != 0)
 		return;
 	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
 		capacity++;
@@ -21,6 +21,7 @@ static void list_addrs(struct kith_own_addrs *own)
 		const int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
 		struct sockaddr_storage s = {0};
 
+		own->has_podman_bridge |= strncmp(i->ifa_name, "podman", strlen("podman")) == 0;
 		if (family != AF_INET && family != AF_INET6)
 			continue;
 		memcpy(&s, i->ifa_addr,
@@ -41,8 +42,7 @@ void kith_own_addrs_clear(struct kith_own_addrs *own)
 
 bool kith_own_addrs_has(struct kith_own_addrs *own, struct kith_addr addr)
 {
-	if (own->all == NULL)
-		list_addrs(own);
+	kith_own_addrs_read(own);
 	addr.port = 0;
 	return own->all != NULL &&
 	       bsearch(&addr, own->all, own->count, sizeof(addr), kith_addr_order) != NULL;
@@ -50,8 +50,7 @@ bool kith_own_addrs_has(struct kith_own_addrs *own, struct kith_addr addr)
 
 bool kith_own_addrs_pick_ipv4(struct kith_own_addrs *own, struct kith_addr *addr)
 {
-	if (own->all == NULL)
-		list_addrs(own);
+	kith_own_addrs_read(own);
 	for (size_t i = 0; own->all != NULL && i < own->count; i++) {
 		if (own->all[i].family == 4 && !kith_addr_is_loopback(&own->all[i])) {
 			*addr = kith_addr_make(4, own->all[i].ip, addr->port);
