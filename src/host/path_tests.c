@@ -4,7 +4,6 @@
 #include "base/time.h"
 #include "directory/directory.h"
 #include "host/connections.h"
-#include "host/sockaddr.h"
 #include "host/sockets.h"
 #include "host/thread.h"
 #include <errno.h>
@@ -108,27 +107,17 @@ static bool conclude(struct kith_path_tests *all, kith_us now, const struct kith
  * stands for any lack of resources. */
 static int dial(struct kith_path_tests *all, struct dial *d, const struct kith_addr *addr)
 {
-	static const struct linger reset = {.l_onoff = 1};
 	struct epoll_event event = {.events = EPOLLOUT, .data.ptr = d};
-	struct sockaddr_storage to;
-	socklen_t len;
-	int error = 0;
 
 	if (addr->family == 0)
 		return ENETUNREACH;
-	len = kith_sockaddr_write(addr, &to);
-	d->fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	d->fd = kith_tcp_test(addr);
 	if (d->fd < 0)
-		return errno == EAFNOSUPPORT ? errno : EMFILE;
-	(void)kith_socket_set(d->fd, IPPROTO_TCP, TCP_QUICKACK, 0);
-	(void)setsockopt(d->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
-	if (connect(d->fd, (struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS)
-		error = errno;
-	else if (epoll_ctl(all->fd, EPOLL_CTL_ADD, d->fd, &event) != 0)
-		error = EMFILE;
-	if (error != 0)
-		hang_up(all, d);
-	return error;
+		return errno == ENFILE || errno == ENOMEM || errno == ENOBUFS ? EMFILE : errno;
+	if (epoll_ctl(all->fd, EPOLL_CTL_ADD, d->fd, &event) == 0)
+		return 0;
+	hang_up(all, d);
+	return EMFILE;
 }
 
 static kith_us round_trip_us(const struct kith_node *node, const struct kith_mid *mid)
@@ -192,15 +181,12 @@ static void finish(struct kith_path_tests *all, kith_us now, struct running *r)
 static bool take_reply(struct kith_path_tests *all, kith_us now, struct dial *d)
 {
 	struct running *r = d->of;
+	const int error = kith_tcp_result(d->fd);
 	struct tcp_info info;
-	int error = EIO;
 
-	(void)getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
 	if (error == ECONNREFUSED &&
 	    getsockopt(d->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)}) == 0)
 		r->test.is_rejected |= info.tcpi_segs_in == 0; /* a reset counts as a segment */
-	if (error == 0 && kith_tcp_abort_self_connection(d->fd))
-		error = ECONNREFUSED;
 	hang_up(all, d);
 	if (error == 0 || error == ECONNREFUSED) {
 		r->test.results[d - r->dials] = error == 0 ? KITH_DIAL_ACCEPTED : KITH_DIAL_REFUSED;

@@ -91,20 +91,32 @@ void kith_tcp_short_segments(int fd)
 
 static const struct linger reset = {.l_onoff = 1};
 
-void kith_tcp_hide_from_server(int fd)
+int kith_tcp_test(const struct kith_addr *to)
 {
+	struct sockaddr_storage s;
+	const socklen_t len = kith_sockaddr_write(to, &s);
+	const int fd = socket(s.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return -1;
 	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_QUICKACK, 0);
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	if (connect(fd, (struct sockaddr *)&s, len) == 0 || errno == EINPROGRESS)
+		return fd;
+	close(fd); /* it succeeds, and so keeps errno */
+	return -1;
 }
 
-bool kith_tcp_abort_self_connection(int fd)
+int kith_tcp_result(int fd)
 {
 	const struct kith_addr local = kith_sockaddr_local(fd), peer = kith_sockaddr_peer(fd);
+	int error = EIO;
 
+	(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
 	if (peer.family == 0 || !kith_addr_eq(&local, &peer))
-		return false;
+		return error;
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
-	return true;
+	return ECONNREFUSED;
 }
 
 int kith_socket_listen(int fd)

@@ -54,12 +54,13 @@ void kith_listens_close(struct kith_listens *l);
 
 /* Limits TCP packets to 1280 bytes, like datagrams, so that an MTU black hole does no harm. */
 void kith_tcp_short_segments(int fd);
-/* Call it before connect(2). A prompt close then sends a reset in place of the handshake's last packet,
- * so the server sees no client. MySQL and MariaDB block a host that connects and never logs in. */
-void kith_tcp_hide_from_server(int fd);
-/* If nothing listens on a local port, the kernel may choose it as the source, and connect the socket
- * to itself. Returns true for such a socket, and makes its close free the port at once. */
-bool kith_tcp_abort_self_connection(int fd);
+/* Begins a connection that only tests a port, and returns its socket, or -1 with errno. A prompt close
+ * sends a reset in place of the handshake's last packet, so the server sees no client. MySQL and
+ * MariaDB block a host that connects and never logs in. */
+int kith_tcp_test(const struct kith_addr *to);
+/* Returns 0 or the errno of a connection whose socket has become writable. If nothing listens on a local
+ * port, the kernel may connect the socket to itself. That counts as refused, and frees the port at close. */
+int kith_tcp_result(int fd);
 /* Makes fd a listener with short segments and returns it, or closes it and returns -1 with errno.
  * fd may be -1. */
 int kith_socket_listen(int fd);

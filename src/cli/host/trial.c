@@ -46,10 +46,9 @@ enum kith_trial kith_trial_connect(const struct kith_addr *a, int watch_ms)
 
 	if (fd < 0)
 		return KITH_TRIAL_SILENT;
-	if (error == EINPROGRESS && poll(&(struct pollfd){fd, POLLOUT, 0}, 1, KITH_TRIAL_MS) == 1)
-		(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
-	if (error == 0 && kith_tcp_abort_self_connection(fd))
-		error = ECONNREFUSED;
+	if (error == 0 ||
+	    (error == EINPROGRESS && poll(&(struct pollfd){fd, POLLOUT, 0}, 1, KITH_TRIAL_MS) == 1))
+		error = kith_tcp_result(fd);
 	if (error != 0)
 		got = error == ECONNREFUSED ? KITH_TRIAL_REFUSED
 		      : error == ECONNRESET ? KITH_TRIAL_CLOSED

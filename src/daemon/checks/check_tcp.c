@@ -5,7 +5,6 @@
 #include "daemon/checks/checker.h"
 #include "daemon/net/resolve.h"
 #include "fetch/words.h"
-#include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -43,19 +42,10 @@ static void on_connected(struct ev_loop *loop, ev_io *io, int events);
 static int dial(struct kith_job *job, const struct kith_addr *a)
 {
 	ev_io *io = &job->dials[a - job->addrs];
-	struct sockaddr_storage to;
-	const socklen_t len = kith_sockaddr_write(a, &to);
-	const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const int fd = kith_tcp_test(a);
 
 	if (fd < 0)
 		return errno;
-	kith_tcp_hide_from_server(fd);
-	if (connect(fd, (const struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS) {
-		const int error = errno;
-
-		close(fd);
-		return error;
-	}
 	ev_io_init(io, on_connected, fd, EV_WRITE); /* also when it is connected already */
 	io->data = job;
 	ev_io_start(job->checker->host->loop, io);
@@ -111,13 +101,8 @@ static void on_connected(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_job *job = io->data;
 	const struct kith_addr *a = &job->addrs[io - job->dials];
-	socklen_t len = sizeof(int);
-	int error = 0;
+	const int error = kith_tcp_result(io->fd);
 
-	if (getsockopt(io->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
-		error = errno;
-	if (error == 0 && kith_tcp_abort_self_connection(io->fd))
-		error = ECONNREFUSED;
 	hang_up(job, io);
 	if (error == 0) {
 		say_of(job, a, "connected");

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/checks/life.h"
 #include "host/clock.h"
-#include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
 #include <unistd.h>
@@ -30,9 +29,8 @@ static void dial(struct kith_life_test *t, struct ev_loop *loop);
 static void on_reply(struct ev_loop *loop, ev_io *io, int)
 {
 	struct kith_life_test *t = io->data;
-	int error = 0;
+	const int error = kith_tcp_result(io->fd);
 
-	(void)getsockopt(io->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)});
 	hang_up(t, loop);
 	if (error == EHOSTUNREACH && !t->is_repeated) {
 		t->is_repeated = true;
@@ -45,17 +43,10 @@ static void on_reply(struct ev_loop *loop, ev_io *io, int)
 /* A failure on this host says nothing about the other machine, so the last result stays. */
 static void dial(struct kith_life_test *t, struct ev_loop *loop)
 {
-	struct sockaddr_storage to;
-	const socklen_t len = kith_sockaddr_write(&t->addr, &to);
-	const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const int fd = kith_tcp_test(&t->addr);
 
 	if (fd < 0)
 		return;
-	kith_tcp_hide_from_server(fd);
-	if (connect(fd, (const struct sockaddr *)&to, len) != 0 && errno != EINPROGRESS) {
-		close(fd);
-		return;
-	}
 	ev_io_init(&t->io, on_reply, fd, EV_WRITE);
 	ev_timer_init(&t->timeout, on_timeout, timeout_s, 0.);
 	ev_set_priority(&t->timeout, -1); /* a reply that is ready goes first */
