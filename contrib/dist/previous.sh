@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: ISC
 #
 # The previous release, which is the only one that the long cases build. Source this file.
-# After a release, set its commit here, and empty contrib/check.d/old-tests.expected.
+# After a release, take the steps of tests/compat/README.md.
 
-previous=6e7455c4 # 2.0.0
+previous=e374eae9 # 2.1.0
 
 # unpack_previous DIRECTORY: puts its source there.
 unpack_previous() {

@@ -4,7 +4,7 @@
 
 quick_scripts += %D%/abi.py %D%/files.sh %D%/files_30756b4.sh %D%/files_1.1.0.sh %D%/files_1.2.0.sh \
 	%D%/files_1.3.0.sh %D%/files_1.4.0.sh %D%/files_1.5.0.sh %D%/files_2.0.0.sh \
-	%D%/files_delegate.sh %D%/files_partial.sh %D%/programs.sh
+	%D%/files_delegate.sh %D%/files_partial.sh %D%/floor.py %D%/programs.sh
 ci_scripts += %D%/documented.py %D%/files_2.1.0.sh
 
 quick_programs += %D%/absence %D%/signed_hubs

@@ -4,7 +4,7 @@
 #ifndef KITH_QUERY_CODEC_FLOOR_H
 #define KITH_QUERY_CODEC_FLOOR_H
 
-#define KITH_FLOOR_RELEASE "2.0.0"
+#define KITH_FLOOR_RELEASE "2.1.0"
 enum { KITH_FLOOR_PROTOCOL = 5 }; /* the KITH_PROTOCOL_MAX of that release */
 
 #define KITH_FLOOR_CURE                                                                            \

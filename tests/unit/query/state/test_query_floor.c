@@ -39,8 +39,9 @@ static void running_members_below_the_floor_are_named(void **state)
 	static const struct {
 		uint8_t proto_max, version[3];
 		bool is_too_old;
-	} rows[] = {{5, {2, 0, 0}, false}, {5, {0, 0, 0}, false}, {6, {1, 3, 0}, false},
-		    {1, {9, 9, 9}, true},  {4, {2, 4, 0}, true},  {4, {1, 7, 0}, true}};
+	} rows[] = {{5, {2, 1, 0}, false}, {5, {0, 0, 0}, false}, {5, {1, 0, 0}, false},
+		    {6, {2, 0, 0}, false}, {1, {9, 9, 9}, true},  {4, {2, 4, 0}, true},
+		    {4, {1, 7, 0}, true},  {5, {2, 0, 1}, true},  {5, {2, 0, 0}, true}};
 	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
 
 	(void)state;
@@ -54,13 +55,13 @@ static void running_members_below_the_floor_are_named(void **state)
 	}
 	rpc_holds(ask("kith.status", "{}"), "'state':'degraded'");
 	rpc_holds(ask("kith.status", "{}"),
-		  "'db-1 (1.7.0) runs a release before 2.0.0, so answers may be wrong','hint':"
-		  "'upgrade it through 2.0.0, or stop all members and upgrade them together'");
+		  "'db-1 (2.0.0) runs a release before 2.1.0, so answers may be wrong','hint':"
+		  "'upgrade it through 2.1.0, or stop all members and upgrade them together'");
 	fake_node_add(w.node, "db-2", KITH_STATUS_SUSPECT, w.t.now)->proto_max = 3;
 	fake_node_add(w.node, "db-3", KITH_STATUS_FAILED, w.t.now)->proto_max = 3;
 	fake_node_add(w.node, "db-4", KITH_STATUS_LEFT, w.t.now)->proto_max = 3;
 	fake_node_add(w.node, "db-5", KITH_STATUS_RESTARTING, w.t.now)->proto_max = 3;
-	rpc_holds(ask("kith.status", "{}"), "'db-1 (1.7.0) and 1 more run a release before");
+	rpc_holds(ask("kith.status", "{}"), "'db-1 (2.0.0) and 1 more run a release before");
 }
 
 static void a_member_of_the_snapshot_counts_once_it_has_answered(void **state)
@@ -76,12 +77,24 @@ static void a_member_of_the_snapshot_counts_once_it_has_answered(void **state)
 	rpc_holds(ask("kith.status", "{}"), "'code':'member_too_old'");
 }
 
+static void a_member_below_the_floor_blocks_no_rotation(void **)
+{
+	struct kith_member *m = fake_node_add(w.node, "db-1", KITH_STATUS_ALIVE, w.t.now);
+
+	m->proto_max = 5;
+	memcpy(m->version, (uint8_t[]){2, 0, 0}, sizeof(m->version));
+	rpc_holds(ask("kith.status", "{}"), "'code':'member_too_old'");
+	rpc_holds(ask("kith.rotation", "{}"), "'too_old':{'names':[],'count':0}");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(
 			a_member_of_the_snapshot_counts_once_it_has_answered, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(running_members_below_the_floor_are_named, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(a_member_below_the_floor_blocks_no_rotation, set_up,
 						tear_down),
 	};
 
