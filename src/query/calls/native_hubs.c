@@ -3,35 +3,23 @@
 #include "base/hub_list.h"
 #include "base/text.h"
 #include "query/calls/native.h"
-#include "query/state/diagnosis.h"
 #include "query/state/hubs.h"
 
 #include <kith/mesh.h>
 
 enum { NAMES_MAX = 100 };
 
-/* The kith command of 2.0.0 reads this group. Each of its members is in one of the others too. */
-static const enum kith_hubs_group too_old = KITH_HUBS_GROUP_COUNT;
-
-static bool is_in_group(const struct kith_node *node, const struct kith_member *m,
-			enum kith_hubs_group group)
-{
-	if (group == too_old)
-		return kith_member_is_too_old(m) && m->status != KITH_STATUS_LEFT;
-	return kith_hubs_group_of(node, m) == group;
-}
-
 static void write_group(struct kith_request *r, enum kith_hubs_group group)
 {
-	static const char *const keys[KITH_HUBS_GROUP_COUNT + 1] = {"following", "waiting",
-								    "absent", "unable", "too_old"};
+	static const char *const keys[KITH_HUBS_GROUP_COUNT] = {"following", "waiting", "absent",
+								"unable"};
 	struct kith_member m;
 	uint32_t count = 0;
 
 	kith_write_key_map(&r->w, keys[group]);
 	kith_write_key_array(&r->w, "names");
 	for (uint32_t cursor = 0; kith_node_members(r->s->host.node, &cursor, &m);)
-		if (is_in_group(r->s->host.node, &m, group) && count++ < NAMES_MAX)
+		if (kith_hubs_group_of(r->s->host.node, &m) == group && count++ < NAMES_MAX)
 			kith_write_text(&r->w, m.name);
 	kith_write_end(&r->w);
 	kith_write_key_u64(&r->w, "count", count);
@@ -96,7 +84,7 @@ void kith_native_hubs(struct kith_request *r)
 			    kith_node_hubs_of(node, &self.mid) == KITH_HUBS_FOLLOWED);
 	kith_write_key_bool(&r->w, "may_be_cut_off", view.isolated || !view.joined);
 	kith_write_key_u64(&r->w, "running_hubs", count_running_hubs(node));
-	for (enum kith_hubs_group group = 0; group <= too_old; group++)
+	for (enum kith_hubs_group group = 0; group < KITH_HUBS_GROUP_COUNT; group++)
 		write_group(r, group);
 	kith_reply_end(r);
 }
