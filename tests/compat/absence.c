@@ -68,7 +68,7 @@ static size_t write_and_read(const struct kith_member_body *body, uint8_t bytes[
 	return len;
 }
 
-/* Release 2.0.0 reads an empty list of hubs, and skips the rest. */
+/* They follow an empty list of hubs. */
 static void the_end_and_the_reason_of_a_drain(void **)
 {
 	static const char tail[] = "\0\0\0\0\0\0\0\0\0\0\0\x04\x03\x02\x01\x04"

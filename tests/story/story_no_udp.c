@@ -389,7 +389,7 @@ static void an_isolated_laptop_sends_little_and_returns_soon(void)
 		isolate(kind & 1, kind & 2);
 }
 
-/* A hub of a full mesh takes no frames, like one of 2.0.0. */
+/* A hub of a full mesh takes no frames. */
 static void a_hub_that_rejects_frames_gets_few_syncs(void)
 {
 	struct cluster *c = hotel_new(1, 0, 1);

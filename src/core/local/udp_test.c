@@ -191,7 +191,7 @@ bool kith_udp_test_is_futile(const struct kith_node *n)
 	return is_rejected;
 }
 
-/* A hub completes syncs and rejects all frames if it runs 2.0.0, or if one of the clocks is wrong. */
+/* A hub completes syncs and rejects all frames if its mesh is full, or if one of the clocks is wrong. */
 static void seek(struct kith_node *n, const struct kith_peer *p, bool heeds_rejection)
 {
 	const struct kith_join_state *j = n->join;

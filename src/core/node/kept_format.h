@@ -18,7 +18,7 @@ enum { FLAG_LATER_ADDRESS = 1 << 4, FLAG_PATH_OPEN = 1 << 7 }; /* of a member, w
 /* The row of a mark with the result of core/local/nat.h. Stored digests have the highest bit set,
  * so none is 0. */
 enum { ROW_NAT = 1 << 7, ROW_ALONE = 1 << 0, ROW_MARKED = 1 << 1, ROW_SETTLED = 1 << 2 };
-enum { ROW_RETURNED = 1 << 3, ROW_OTHER_FAMILY = 1 << 4 }; /* 2.0.0 ignores these */
+enum { ROW_RETURNED = 1 << 3, ROW_OTHER_FAMILY = 1 << 4 };
 enum kind { MEMBER = 1, TOMB = 2, MARK = 3, WORD = 4, SERVICE = 5, FORMER = 6 };
 static_assert(KITH_STATUS_ALIVE == 0 && KITH_STATUS_RESTARTING == 1 && KITH_STATUS_SUSPECT == 2 &&
 		      KITH_STATUS_FAILED == 3 && KITH_STATUS_LEFT == 4,

@@ -264,7 +264,7 @@ static int read_map(struct reading *g, struct kith_value map, const char *key, u
 		const struct kith_bytes name = pairs[i].key;
 		const bool is_good = name.len > 0 && kith_text_is_line(name.p, name.len);
 
-		/* Only kithd states what it sees, but a member of 2.0.0 shows these keys to scripts. */
+		/* Only kithd states what it sees, so a definition cannot set these keys. */
 		if (write_value == write_meta && kith_meta_key_is(name, KITH_META_STATED))
 			continue;
 		kith_write_keyn(&w, (const char *)name.p, name.len);

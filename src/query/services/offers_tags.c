@@ -54,7 +54,6 @@ void kith_offers_configure_tags(struct kith_offers *o, struct kith_bytes configu
 	copy_tags(o->boot_tags.configured, &o->boot_tags.configured_len, configured);
 }
 
-/* Releases before 2.0.0 skip the key "boot_tags". */
 void kith_offers_write_tags(const struct kith_offers *o, struct kith_writer *w)
 {
 	if (o->tags_len > 0) {
