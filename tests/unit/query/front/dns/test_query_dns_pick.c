@@ -154,6 +154,14 @@ static void haproxy_sees_the_warm_up_of_a_larger_weight(void **)
 	srv_has("SRV 1 656 1 n1.");
 }
 
+static void the_weights_keep_their_scale_between_warm_ups(void **)
+{
+	db[2]->meta = DNS_MSGPACK("\x81\xACkith-warm-up\xA3"
+				  "30s");
+	srv_has("SRV 1 25600 1 n1.");
+	srv_has("SRV 1 25600 1 db.n3.");
+}
+
 static void an_instance_of_another_family_leaves_the_shares_in_proportion(void **)
 {
 	db[0]->weight = 1000;
@@ -185,6 +193,8 @@ int main(void)
 			an_instance_of_another_family_leaves_the_shares_in_proportion, set_up,
 			tear_down),
 		cmocka_unit_test_setup_teardown(a_suspected_instance_stays_last_whatever_its_weight,
+						set_up, tear_down),
+		cmocka_unit_test_setup_teardown(the_weights_keep_their_scale_between_warm_ups,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(haproxy_sees_the_warm_up_of_a_larger_weight, set_up,
 						tear_down),
