@@ -133,7 +133,9 @@ static void an_idle_instance_is_omitted_beside_one_with_a_weight(void **state)
 			fail_msg("%s has not %d entries: %s", rows[i].request, rows[i].entries, w.text);
 	}
 	http_is(&w, "GET /v1/catalog/service/api", 200);
-	assert_int_equal(count("ServiceWeights"), 4);
+	assert_int_equal(count("ServiceWeights"), 3);
+	http_is(&w, "GET /v1/catalog/service/db", 200);
+	assert_int_equal(count("ServiceWeights"), 2);
 }
 
 /* As most clients write them; one that is refused stops all that Traefik tells. */
