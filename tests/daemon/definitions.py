@@ -262,6 +262,22 @@ def each_way_of_registering_takes_a_warm_up(w):
         w.kith("deregister", instance)
 
 
+def undrain_waits_for_a_warm_up_within_its_limit(w):
+    def warming():
+        return set(w.kithd.json("/kith/v1/checks")["warming"])
+
+    w.kith("register", "slow", "--warm-up", "1h")
+    w.kith("register", "fast", "--warm-up", "1s")
+    w.kith("drain", "fast")
+    assert "fast is in use" in w.kith("undrain", "fast", "--wait", "--for", "1h")
+    assert "warming up" not in w.kith("services", "fast") and warming() == {"slow"}
+    assert "slow is in use" in w.kith("undrain", "slow", "--wait", "--for", "300ms")
+    w.kith("drain", "slow")
+    assert warming() == set()
+    for instance in "slow", "fast":
+        w.kith("deregister", instance)
+
+
 def flags_and_settings_define_the_same(w):
     fields = {"warning-weight": "3", "check.tcp": "1", "check.http": "https://127.0.0.1:1/",
               "check.ttl": "30d", "check.grpc": "1/a.B", "check.body": "{}", "check.no-redirects": "",
@@ -557,7 +573,7 @@ def a_large_import_replays_as_done(w):
 CASES = [grpc_checks_ask_a_real_server, tls_verifies_the_server_name,
          http_sends_a_body_and_follows_redirects, a_role_check_follows_redirects_only_on_its_machine,
          a_role_check_inherits_neither_codes_nor_a_text,
-         each_way_of_registering_takes_a_warm_up,
+         each_way_of_registering_takes_a_warm_up, undrain_waits_for_a_warm_up_within_its_limit,
          http_checks_name_their_codes_and_a_text, targets_have_the_spellings_of_go,
          flags_and_settings_define_the_same, the_limits_survive_a_restart,
          a_nul_in_an_output_keeps_the_report, a_warning_has_its_own_weight, unsupported_fields_are_reported,

@@ -9,7 +9,7 @@
  * A reboot begins the warm-up again, but a repeated registration or a restart of kithd does not. A
  * successor on the same port keeps the holder's share, unless the holder was stopping or drained.
  * An instance that dns.prefer or a failover list selects alone gets all calls, even if cold.
- * kith undrain --wait returns at the start of the warm-up. An embedded member has no warm-up.
+ * kith undrain --wait waits for the end, within --for. An embedded member has no warm-up.
  */
 #ifndef KITH_QUERY_WARM_UP_H
 #define KITH_QUERY_WARM_UP_H

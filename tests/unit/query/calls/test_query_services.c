@@ -117,7 +117,7 @@ static void a_service_says_how_it_is(void **state)
 	static const char unknown[] = "no local check, or service with a check, has this id";
 
 	(void)state;
-	rpc_holds(ask("kith.checks", "{}"), ",'checks':[],'states':{}}");
+	rpc_holds(ask("kith.checks", "{}"), ",'checks':[],'states':{},'warming':{}}");
 	(void)ask("kith.register", "{'name':'web','checks':[{'kind':'tcp','target':'80'},{'kind':'ttl'}]}");
 	assert_int_equal(w.node->puts[0].health, KITH_SERVICE_CRITICAL);
 	rpc_holds(ask("kith.checks", "{'id':'service:web'}"),
@@ -125,7 +125,8 @@ static void a_service_says_how_it_is(void **state)
 	rpc_holds(ask("kith.check", "{'id':'web','health':'passing','note':'good'}"),
 		  ",'checked':{'id':'service:web:2','service':'web','health':'passing'},'kept':true}");
 	rpc_holds(ask("kith.check", "{'id':'web','health':'passing','note':'good'}"), "'kept':null}");
-	rpc_holds(ask("kith.checks", "{'id':'web'}"), "'output':'good'}],'states':{'web':'critical'}}");
+	rpc_holds(ask("kith.checks", "{'id':'web'}"),
+		  "'output':'good'}],'states':{'web':'critical'},'warming':{}}");
 	rpc_holds(refused("kith.check", "{'id':'service:web','health':'passing'}",
 			  "kithd runs this check itself"), "'code':'refused'");
 	rpc_holds(refused("kith.check", "{'id':'x','health':'passing'}", unknown), "'code':'not_found'");
