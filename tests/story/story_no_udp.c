@@ -134,6 +134,25 @@ static void a_laptop_among_many_servers_falls_back_as_soon(void)
 	cluster_free(&c);
 }
 
+/* An ICMP error makes the first round skip its second ping. If TCP fails too for a moment, the whole
+ * zone seems silent, and each later round has a single ping. */
+static void a_laptop_falls_back_although_its_rounds_have_one_ping(void)
+{
+	enum { ONLY_SERVER = 1, GUEST };
+	struct cluster *c = hotel_settle(hotel_new(1, 1, 5));
+
+	c->net.weather.icmp = true;
+	block_udp(c, GUEST);
+	cluster_stall(c, GUEST, HUB);
+	cluster_stall(c, GUEST, ONLY_SERVER);
+	cluster_run(c, 5 * S);
+	cluster_mend(c, GUEST, HUB);
+	cluster_mend(c, GUEST, ONLY_SERVER);
+	wait_fallback(c, GUEST, HUB, KITH_FALLBACK_TCP, 10 * S);
+	cluster_wait_all_see_all(c, weather->within_us);
+	cluster_free(&c);
+}
+
 static void a_move_changes_the_transport_at_once(void)
 {
 	struct cluster *c = on_udp();
@@ -417,6 +436,7 @@ int main(void)
 		CALM_SCENE(a_site_without_its_line_waits_for_no_test),
 		SCENE(udp_goes_and_returns_without_a_failure),
 		CALM_SCENE(a_laptop_among_many_servers_falls_back_as_soon),
+		CALM_SCENE(a_laptop_falls_back_although_its_rounds_have_one_ping),
 		CALM_SCENE(a_move_changes_the_transport_at_once),
 		SCENE(it_takes_part_in_events),
 		CALM_SCENE(the_hubs_know_of_its_death_within_ten_seconds),
