@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The TLS proxy of kith-api(7), in HAProxy: its clients need the token."""
+"""The TLS proxy of kith-api(7), in HAProxy: its clients need the token, and their sessions end."""
 
 import os
 import shutil
@@ -12,6 +12,7 @@ from lab import BOUND_S, Unavailable, check, run, scene, skip, wait_for
 
 TOKEN = "the-token-of-this-test"
 REGISTER = ("-X", "PUT", "-d", '{"Name": "db", "Port": 6000}')
+HEARTBEAT_S = 15  # a write to a dead client would end its session too
 FILES = tempfile.TemporaryDirectory(prefix="kith-proxy.")
 
 
@@ -65,6 +66,14 @@ def tls_proxy(lab):
           status("/v1/agent/service/register", *REGISTER, "-H", f"X-Consul-Token: {TOKEN}") == 200)
     check("local clients still need no token",
           status("/kith/v1/members", host=server, url="http://127.0.0.1:5485") == 200)
+    program = client.spawn("curl", "-sN", "--noproxy", "*", "--cacert", pem, "-o", os.devnull, *bearer,
+                           "-X", "PUT", "-d", '{"name": "job", "session": true}',
+                           f"https://{server.address()}:5487/kith/v1/services/job")
+    wait_for(lambda: server.kith("services", "job")["total"] == 1, BOUND_S, "a session begins")
+    program.kill()
+    program.wait(BOUND_S)
+    wait_for(lambda: server.kith("services", "job")["total"] == 0, HEARTBEAT_S / 2,
+             "the session ends with its program")
     proxy.terminate()
     proxy.wait(BOUND_S)
 
