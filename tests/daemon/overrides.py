@@ -136,10 +136,30 @@ def a_plain_drain_or_undrain_replaces_a_timed_one(d):
     shows(d, "web", usable=True)
 
 
+def a_timed_drain_leaves_a_lasting_one(d):
+    consul = "/v1/agent/{}?enable=true&reason=disk"
+    for drain, operands in ((lambda: d.kith("drain", "web", "--reason", "disk"), ["web"]),
+                            (lambda: d.kith("drain", "--reason", "disk"), []),
+                            (lambda: d.kith("drain", "--reason", "disk"), ["web"]),
+                            (lambda: d.ask(consul.format("maintenance"), method="PUT"), [])):
+        drain()
+        answer = post(d, "maintenance", 200, on=True, duration_ms=3600000, **{"id": i for i in operands})
+        assert json.loads(answer)["maintenance"]["prior_reason"] == "disk", answer
+        said = d.kith("drain", *operands, "--duration", "1s")
+        assert "without an end stays: disk" in said and not re.search("ends in|To undo", said), said
+        d.kill_and_restart()
+        until(lambda: overrides(d) == [])
+        shows(d, "web", maintenance=True, note="disk")
+        d.kith("undrain")
+    for duration in "2h", "1h":
+        assert f"The drain ends in {duration}" in d.kith("drain", "--duration", duration)
+    d.kith("undrain")
+
+
 def the_history_shows_the_end_of_a_drain(d):
     for count, operands in enumerate((["web"], []), 1):
         d.kith("drain", *operands, "--duration", "1s")
-        until(lambda: d.kith("history").count("the drain has expired") == count)
+        until(lambda: d.kith("history").count("a timed drain is over") == count)
         shows(d, "web", usable=True)
 
 
@@ -153,7 +173,8 @@ def main():
                    an_override_waits_for_the_next_registration, bad_input_is_explained_and_changes_nothing,
                    a_copied_definition_leaves_the_override_out,
                    a_timed_drain_outlasts_a_crash_until_an_undrain,
-                   a_plain_drain_or_undrain_replaces_a_timed_one, the_history_shows_the_end_of_a_drain], d)
+                   a_plain_drain_or_undrain_replaces_a_timed_one, the_history_shows_the_end_of_a_drain,
+                   a_timed_drain_leaves_a_lasting_one], d)
         d.end()
     finish()
 

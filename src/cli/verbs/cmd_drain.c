@@ -35,6 +35,8 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 	if (duration_ms >= 0)
 		kith_write_key_u64(&q.w, "duration_ms", (uint64_t)duration_ms);
 	got = kith_change_ask(c, "kith.maintenance", &q, &r);
+	const char *lasting = kith_reply_text(&r, r.root, "maintenance.prior_reason", NULL);
+
 	if (got == KITH_EXIT_YES && !c->json)
 		kith_ask_warn(c, &r);
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
@@ -58,12 +60,16 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 				     "To omit it from answers, drain it on each of: kith services "
 				     "--checkers",
 				     kith_clean(others, shown, sizeof(shown)));
-		if (duration_ms >= 0)
+		if (duration_ms >= 0 && lasting == NULL)
 			kith_cli_say(c, "The drain ends in %s, also if programs restart meanwhile.",
 				     kith_args_get(a, "duration"));
-		kith_cli_say(c, "To undo: kith undrain%s",
-			     kith_shell_operand(id != NULL ? clean : NULL, word));
+		if (lasting == NULL) /* an undrain would end both drains */
+			kith_cli_say(c, "To undo: kith undrain%s",
+				     kith_shell_operand(id != NULL ? clean : NULL, word));
 	}
+	if (got == KITH_EXIT_YES && !c->json && lasting != NULL)
+		kith_cli_say(c, "An earlier drain without an end stays%s%s",
+			     lasting[0] != '\0' ? ": " : ".", lasting);
 	if (got == KITH_EXIT_YES && !c->json)
 		kith_change_warn(c, &r);
 	kith_reply_fini(&r);
@@ -78,7 +84,7 @@ const struct kith_verb kith_verb_drain = {
 	.help = "Omits a service from answers. It stays listed, and open connections are not\n"
 		"affected. Without ID, drains the whole host, including services registered\n"
 		"later. The drain survives restarts of kithd, until kith undrain or the end of\n"
-		"its --duration.",
+		"its --duration. A duration does not end an earlier drain that has none.",
 	.example = "web --reason 'deploying v3'",
 	.flags = kith_drain_flags,
 	.operands_max = 1,

@@ -19,7 +19,7 @@ struct done {
 	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1]; /* "": the whole host */
 	const char *noun, *change; /* static: "registered", "added" */
 	bool is_session;           /* a session's own request, which waits for the disk only if lasting */
-	bool is_drained;
+	bool is_drained, is_timed;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool is_lasting; /* its client does not repeat the change after a crash of kithd */
 	struct kith_losses losses;
@@ -100,6 +100,7 @@ static void write_stopping(struct kith_request *r, const char *id)
 static void answer_drain(struct kith_request *r)
 {
 	const struct done *done = r->wait.data;
+	const char *lasting = kith_lasting_drain_reason(r->s->host.offers, done->id);
 
 	kith_reply_ok(r);
 	kith_write_key_map(&r->w, "maintenance");
@@ -109,6 +110,8 @@ static void answer_drain(struct kith_request *r)
 		kith_write_key_null(&r->w, "id");
 	kith_write_key_bool(&r->w, "on", done->is_drained);
 	kith_write_key_text(&r->w, "reason", done->reason);
+	if (done->is_timed && lasting != NULL)
+		kith_write_key_text(&r->w, "prior_reason", lasting);
 	if (done->is_drained)
 		write_checked_elsewhere(r, done->id);
 	write_stopping(r, done->id);
@@ -565,7 +568,6 @@ void kith_services_drain(struct kith_request *r)
 	const bool is_on = kith_arg_flag(r, "on");
 	const bool has_id = kith_value_is(kith_value_get(r->args, "id"), KITH_TREE_TEXT);
 	struct done *done = begin(r);
-	uint64_t duration_ms;
 	int rc;
 
 	if (done == NULL || !read_reason(r, done->reason))
@@ -574,8 +576,9 @@ void kith_services_drain(struct kith_request *r)
 	done->is_drained = is_on;
 	if (!is_on)
 		done->reason[0] = '\0';
-	if (kith_value_u64(kith_value_get(r->args, "duration_ms"), &duration_ms)) {
-		drain_for(r, done, id, duration_ms);
+	done->is_timed = kith_value_u64(kith_value_get(r->args, "duration_ms"), &(uint64_t){});
+	if (done->is_timed) {
+		drain_for(r, done, id, kith_arg_u64(r, "duration_ms", 0));
 		return;
 	}
 	if (has_id && !is_for_absent(r, id, is_on)) {

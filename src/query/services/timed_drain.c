@@ -21,17 +21,23 @@ static int set(struct kith_offers *o, kith_us now, const char *id, const char *r
 	return kith_overrides_put(o, now, &wanted);
 }
 
+const char *kith_lasting_drain_reason(const struct kith_offers *o, const char *id)
+{
+	const struct kith_definition *offer = kith_offers_get(o, id);
+
+	if (offer != NULL && offer->is_drained)
+		return offer->reason;
+	return o->is_drained && kith_timed_drain_reason(o, "") == NULL ? o->reason : NULL;
+}
+
 int kith_timed_drain_start(struct kith_offers *o, kith_us now, const char *id, const char *reason,
 			   kith_us until, uint32_t until_s)
 {
-	struct kith_definition *offer = id != NULL ? kith_offers_get(o, id) : NULL;
+	if (id == NULL && kith_lasting_drain_reason(o, "") != NULL)
+		return 0;
 	const int rc = set(o, now, id, reason, until, until_s);
 
-	if (rc == 0 && id == NULL)
-		return kith_offers_maintain(o, now, NULL, true, reason);
-	if (rc == 0 && offer != NULL && offer->is_drained && !offer->program.has_drained)
-		return kith_offers_set_drain(o, now, offer, false, "");
-	return rc;
+	return rc == 0 && id == NULL ? kith_offers_maintain(o, now, NULL, true, reason) : rc;
 }
 
 int kith_timed_drain_cancel(struct kith_offers *o, kith_us now, const char *id)

@@ -11,8 +11,10 @@
 
 #include "query/services/overrides.h"
 
-/* Drains until that time, which is `until_s` in unix time, in place of the operator's earlier drain.
- * The id need not be registered.
+/* Returns the reason for a drain without an end that covers the id, or NULL. Here, "" is the host. */
+const char *kith_lasting_drain_reason(const struct kith_offers *o, const char *id);
+/* Drains until that time, which is `until_s` in unix time, in place of an earlier timed drain.
+ * A drain without an end stays. The id need not be registered.
  * See kith_offers_drain() for the reason and the errors; KITH_EFULL: too many ids have overrides. */
 [[nodiscard]] int kith_timed_drain_start(struct kith_offers *o, kith_us now, const char *id,
 					 const char *reason, kith_us until, uint32_t until_s);

@@ -194,15 +194,33 @@ static void a_timed_drain_outlasts_its_service(void **state)
 	must_register(db);
 	assert_int_equal(kith_offers_drain(offers, now, "db", true, "plain"), 0);
 	drain_for_an_hour("db");
-	assert_string_equal(record()->def.note, "disk");
+	assert_string_equal(record()->def.note, "plain");
 	assert_int_equal(kith_offers_drop(offers, now, "db"), 0);
 	must_register(db);
+	assert_string_equal(record()->def.note, "disk");
 	assert_true(node->puts[0].maintenance);
 	assert_int_equal(kith_timed_drain_deadline(offers), now + HOUR);
 	assert_false(expires_at(now + HOUR - 1));
 	assert_true(expires_at(now + HOUR));
 	assert_false(node->puts[node->put_count - 1].maintenance);
 	assert_int_equal(kith_timed_drain_deadline(offers), KITH_NEVER);
+}
+
+static void a_timed_drain_ends_no_lasting_one(void **)
+{
+	must_register(db);
+	for (int i = 0; i < 2; i++) {
+		const char *id = i == 0 ? "db" : NULL;
+
+		assert_int_equal(kith_offers_drain(offers, now, id, true, "plain"), 0);
+		drain_for_an_hour(id);
+		restart_at(now, START_UNIX_S);
+		assert_int_equal(kith_meta_get(record()->def.meta, KITH_META_DRAINED_UNTIL).len, 0);
+		(void)expires_at(now + HOUR);
+		assert_true(record()->def.maintenance);
+		assert_string_equal(record()->def.note, "plain");
+		assert_int_equal(kith_offers_drain(offers, now, id, false, ""), 0);
+	}
 }
 
 static void the_wall_clock_ends_a_drain_after_a_reboot(void **state)
@@ -339,6 +357,7 @@ int main(void)
 		TEST(an_override_blocks_no_later_definition),
 		TEST(an_entry_holds_only_its_edits),
 		TEST(a_timed_drain_outlasts_its_service),
+		TEST(a_timed_drain_ends_no_lasting_one),
 		TEST(the_wall_clock_ends_a_drain_after_a_reboot),
 		TEST(the_end_of_the_hosts_drain_leaves_other_drains),
 		TEST(the_deadline_follows_the_first_drain),
