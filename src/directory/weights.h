@@ -6,8 +6,7 @@
  * in the meta holds both weights: kith-weights=PASSING,WARNING.
  *
  * A warm-up (kith-warm-up=30s) needs less than the weight 1. The owner rounds the weight up, and
- * states in kith-weight-percent how much of that counts. Consul's API ignores that percentage, and
- * so do the members and the client library of 2.0.0.
+ * states in kith-weight-percent how much of that counts. Consul's API ignores that percentage.
  */
 #ifndef KITH_DIRECTORY_WEIGHTS_H
 #define KITH_DIRECTORY_WEIGHTS_H

@@ -66,11 +66,11 @@ doors_of() {
 	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
 	# host/enrol.h: it installs a file as the agent does, verified by a member's own loader.
-	# host/bound.h, sockets.h: kith run waits for a socket, and tests its port, by the rules of kithd.
+	# host/bound.h, sock*.h: kith run waits for a socket, and tests its port, by the rules of kithd.
 	cli)
 		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
 			query/codec/fields.h query/codec/out.h query/codec/tree.h \
-			query/codec/hcl_read.h host/enrol.h host/bound.h host/sockets.h
+			query/codec/hcl_read.h host/enrol.h host/bound.h host/sockaddr.h host/sockets.h
 		;;
 	esac
 }

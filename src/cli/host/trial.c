@@ -1,29 +1,22 @@
 /* SPDX-License-Identifier: ISC */
 #include "cli/host/trial.h"
 
+#include "base/addr.h"
+#include "host/sockaddr.h"
 #include "host/sockets.h"
 #include <errno.h>
-#include <netinet/in.h>
 #include <poll.h>
-#include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 /* Returns a new socket, or -1. *error gets the result of connect(2) or bind(2). */
 static int start(const struct kith_addr *a, bool connects, int *error)
 {
-	const uint16_t port = connects ? htons(a->port) : 0;
-	struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = port};
-	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = port};
-	const bool is_v4 = a->family == 4;
-	const struct sockaddr *to =
-		is_v4 ? (const struct sockaddr *)&v4 : (const struct sockaddr *)&v6;
-	const int fd =
-		socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	const socklen_t size = is_v4 ? sizeof(v4) : sizeof(v6);
+	const struct kith_addr at = kith_addr_make(a->family, a->ip, connects ? a->port : 0);
+	struct sockaddr_storage s;
+	const struct sockaddr *to = (const struct sockaddr *)&s;
+	const socklen_t size = kith_sockaddr_write(&at, &s);
+	const int fd = socket(s.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-	memcpy(&v4.sin_addr, a->ip, sizeof(v4.sin_addr));
-	memcpy(&v6.sin6_addr, a->ip, sizeof(v6.sin6_addr));
 	*error = fd < 0 || (connects ? connect(fd, to, size) : bind(fd, to, size)) != 0 ? errno : 0;
 	return fd;
 }
