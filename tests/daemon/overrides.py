@@ -151,6 +151,10 @@ def a_timed_drain_leaves_a_lasting_one(d):
         until(lambda: overrides(d) == [])
         shows(d, "web", maintenance=True, note="disk")
         d.kith("undrain")
+    d.kith("drain", "web")
+    d.kith("drain", "web", "--duration", "1s")
+    until(lambda: "only the drain without an end stays" in d.kith("history"))
+    d.kith("undrain")
     for duration in "2h", "1h":
         assert f"The drain ends in {duration}" in d.kith("drain", "--duration", duration)
     d.kith("undrain")
@@ -159,7 +163,7 @@ def a_timed_drain_leaves_a_lasting_one(d):
 def the_history_shows_the_end_of_a_drain(d):
     for count, operands in enumerate((["web"], []), 1):
         d.kith("drain", *operands, "--duration", "1s")
-        until(lambda: d.kith("history").count("a timed drain is over") == count)
+        until(lambda: d.kith("history").count("the drain has expired") == count)
         shows(d, "web", usable=True)
 
 
