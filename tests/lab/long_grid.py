@@ -11,7 +11,8 @@ from grid import cells, runner, table
 from grid.judge import OMITS, RIGHT
 from harness import check_none, finish, say
 
-PRICES = {"redirect-for-containers"}  # the causes of new omissions, which NEWS.md names
+# The causes of new omissions. NEWS.md has an upgrade step for each.
+PRICES = {"redirect-for-containers", "wait-at-a-closed-address"}
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("kith", help="an installed prefix, or a build directory")

@@ -50,6 +50,7 @@ PINNED = parse(
     "no-udp wildcard register firewall-bars-laptop",
     "lan forwarded register none",
     "lan forwarded register server-dies",
+    "lan forwarded embedded firewall-closes",
     "lan forwarded check server-restarts",
     "lan written-address run none",
     "lan written-address register server-dies",
