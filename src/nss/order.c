@@ -87,7 +87,7 @@ static int rank_four(int fd, const uint8_t four[4], uint8_t *source)
 }
 
 /*
- * Reads the prefix length of each source from netlink, as glibc does. Returns false if glibc goes
+ * Reads the shortest prefix of each source from netlink, as glibc may. Returns false if glibc goes
  * without them: netlink is forbidden, or the host has no IPv6 address besides loopback.
  * - The kernel lists IPv4 before IPv6, and each row begins with IFA_ADDRESS.
  * - On a point-to-point link, that is the peer's address, so glibc finds no subnet for the source.
@@ -110,7 +110,8 @@ static bool read_subnets(uint8_t sources[][4], uint8_t *bits, size_t count)
 			const void *address = RTA_DATA(IFA_RTA(m));
 
 			for (size_t i = 0; family == AF_INET && i < count; i++)
-				if (memcmp(address, sources[i], 4) == 0)
+				if (memcmp(address, sources[i], 4) == 0 &&
+				    (bits[i] == 0 || m->ifa_prefixlen < bits[i]))
 					bits[i] = m->ifa_prefixlen;
 			has_six = family == AF_INET6 && memcmp(address, &in6addr_loopback, 16) != 0;
 			goes_on = family != AF_UNSPEC && !has_six;

@@ -76,7 +76,10 @@ def check_preference(office):
 def check_prefixes(office, plain):
     """glibc takes the subnet from the caller's address, whatever the routes are."""
     client, own = Group([office.client]), ipv4(office.client)
-    client.ip(f"addr add {own}/32 dev lan", f"addr del {own}/24 dev lan", "route add 10.9.0.0/24 dev lan")
+    client.ip("link add vip up type bridge", f"addr add {own}/32 dev vip", f"addr add {own}/32 dev lan")
+    check("glibc may take any prefix of the caller's address, so the shortest one decides",
+          any(MAPPED in address for each in office.lists(WEB) for address in each))
+    client.ip("link del vip", f"addr del {own}/24 dev lan", "route add 10.9.0.0/24 dev lan")
     check_plain(office, "a caller with a /32 address gets the plain list", plain, WEB)
     client.ip("route del 10.9.0.0/24", f"addr add {own} peer 10.9.0.0/24 dev lan",
               f"addr del {own}/32 dev lan")
