@@ -77,6 +77,7 @@ static void read_grpc_header(struct kith_transfer *t, const char *line, size_t l
 static void read_http_header(struct kith_transfer *t, const char *line, size_t len)
 {
 	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->status);
+	t->has_coding |= starts_with(line, len, "Content-Encoding:");
 	if (starts_with(line, len, "HTTP/")) {
 		t->len = 0;
 		add(t, line, len);
@@ -248,8 +249,8 @@ static bool set_http(struct kith_transfer *t)
 	/* RFC 9112, section 9.3, requires this header of a client that keeps no connection. */
 	if (!add_headers(t) || !add_default_header(t, "Connection: close"))
 		return false;
-	/* This asks for a plain body, and makes libcurl decode one that is compressed anyway. */
-	if (*r->contains != '\0' && !t->skips_decoding && !SET(t, ACCEPT_ENCODING, "identity"))
+	if (*r->contains != '\0' && (!add_default_header(t, "Accept-Encoding: identity") ||
+				     (t->decodes && !SET(t, ACCEPT_ENCODING, ""))))
 		return false;
 	if (strcmp(r->method, "HEAD") == 0)
 		return SET(t, NOBODY, 1L);
@@ -344,7 +345,7 @@ static void forget_request(struct kith_transfer *t)
 	t->len = t->body_bytes = 0;
 	t->search = (struct kith_body_search){.text = t->request.contains};
 	t->head_ms = 0;
-	t->is_full = t->is_resolved = t->refused_machine = false;
+	t->is_full = t->is_resolved = t->refused_machine = t->has_coding = false;
 }
 
 static bool send_request(struct kith_transfer *t, CURLM *multi)
@@ -482,9 +483,10 @@ bool kith_transfer_end(struct kith_transfer *t, CURLM *multi, CURLcode code)
 	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->status);
 	if (is_redirect(t))
 		return follow(t, multi);
-	/* Some servers label a plain body wrongly, as in "Content-Encoding: UTF-8". */
-	if (code == CURLE_BAD_CONTENT_ENCODING && !t->skips_decoding) {
-		t->skips_decoding = true;
+	/* Only a second request decodes, because some servers label a plain body wrongly. */
+	if (t->has_coding && !t->decodes && !kith_search_is_found(&t->search) &&
+	    code != CURLE_OPERATION_TIMEDOUT) {
+		t->decodes = true;
 		return send_request(t, multi);
 	}
 	if (code == CURLE_OPERATION_TIMEDOUT && !kith_search_is_over(&t->search) &&

@@ -39,7 +39,7 @@ struct kith_transfer {
 	unsigned redirects;
 	struct sockaddr_storage first_peer;  /* the address of the first request */
 	bool has_left_host, has_left_origin; /* the current URL, compared with the first */
-	bool is_full, is_resolved, lacked_socket, skips_decoding;
+	bool is_full, is_resolved, lacked_socket, has_coding, decodes;
 	bool refused_machine;	     /* a redirect led to another machine than request allows */
 	bool is_abandoned;	     /* the result is out, and only a lookup still runs */
 	long grpc_status;	     /* -1 until it arrives */

@@ -226,6 +226,13 @@ def a_plain_body_with_a_wrong_label_is_searched(stack):
     for coding in b"gzip", b"UTF-8":
         assert search(checker, coding, b"status: UP") == 200, coding
         assert search(checker, coding, b"status: DOWN") == 200 + LACKS_TEXT, coding
+    requests = []
+
+    def respond(peer, request):
+        requests.append(request)
+        peer.sendall(OK + b"Content-Encoding: br\r\nContent-Length: 2\r\n\r\nUP")
+
+    assert checker.ask(serve(respond), WANTS_UP)[0] == 200 and len(requests) == 1, requests
 
 
 def a_request_is_sent_as_it_was_meant(stack):
