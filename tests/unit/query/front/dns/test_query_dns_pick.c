@@ -162,6 +162,15 @@ static void the_weights_keep_their_scale_between_warm_ups(void **)
 	srv_has("SRV 1 25600 1 db.n3.");
 }
 
+static void and_also_while_the_heaviest_instance_is_drained(void **)
+{
+	db[2]->meta = DNS_MSGPACK("\x81\xACkith-warm-up\xA3"
+				  "30s");
+	db[2]->weight = 2;
+	db[2]->maintenance = true;
+	srv_has("SRV 1 12800 1 n1.");
+}
+
 static void an_instance_of_another_family_leaves_the_shares_in_proportion(void **)
 {
 	db[0]->weight = 1000;
@@ -195,6 +204,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_suspected_instance_stays_last_whatever_its_weight,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(the_weights_keep_their_scale_between_warm_ups,
+						set_up, tear_down),
+		cmocka_unit_test_setup_teardown(and_also_while_the_heaviest_instance_is_drained,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(haproxy_sees_the_warm_up_of_a_larger_weight, set_up,
 						tear_down),
