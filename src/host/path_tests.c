@@ -245,10 +245,12 @@ static struct kith_connections *end_listing(struct kith_path_tests *all)
 	return c;
 }
 
-static void start_listing(struct kith_path_tests *all, enum kith_connection_kind kind)
+static void start_listing(struct kith_path_tests *all, kith_us now, enum kith_connection_kind kind)
 {
 	all->listed = kind;
 	all->is_listing = kith_thread_start(&all->lister, list_connections, all) == 0;
+	if (!all->is_listing) /* a limit on tasks must not hide the calls that hang */
+		apply_listing(all, now, kith_connections_list(kind));
 }
 
 /* --- all tests --- */
@@ -305,7 +307,7 @@ static void look_for_hangs(struct kith_path_tests *all, kith_us now)
 	all->repeated_syns = kith_connections_count_repeats();
 	all->look_at = now + (all->repeated_syns != former ? LIST_GAP_US : LOOK_GAP_US);
 	if (all->repeated_syns != former)
-		start_listing(all, KITH_CONNECTIONS_HANGING);
+		start_listing(all, now, KITH_CONNECTIONS_HANGING);
 }
 
 /* Without room for a further test, the end of a running one brings the next turn. So does the end of
@@ -329,7 +331,7 @@ kith_us kith_path_tests_turn(struct kith_path_tests *all, kith_us now)
 	/* A client may use all the connections that a server's rate limit allows this host. */
 	if (!all->is_listing && now >= all->uses_until && kith_closed_may_spare(&d->closed, now) &&
 	    has_room_for_port(all))
-		start_listing(all, KITH_CONNECTIONS_ACCEPTED);
+		start_listing(all, now, KITH_CONNECTIONS_ACCEPTED);
 	if (all->is_listing)
 		return due;
 	if (has_room_for_port(all) && kith_closed_next(d, now, &test))

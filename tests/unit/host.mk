@@ -32,7 +32,7 @@ tests_unit_host_test_host_path_tests_LDADD = libkith_host.la $(tests_unit_direct
 	$(host_ldadd)
 tests_unit_host_test_host_path_tests_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=kith_connections_count_repeats,--wrap=kith_connections_list \
-	-Wl,--wrap=kith_node_inner_address,--wrap=kith_node_report_closed
+	-Wl,--wrap=kith_node_inner_address,--wrap=kith_node_report_closed,--wrap=kith_thread_start
 
 unit_tests += %D%/host/test_host_seeds
 tests_unit_host_test_host_seeds_LDADD = $(host_ldadd)
