@@ -46,9 +46,9 @@ static bool restore_lookup(struct kith_daemon *d, struct kith_bytes name)
 {
 	struct kith_name_group *g = kith_name_group_find(d->directory.sets.service_names, name);
 
-	(void)kith_closed_look_up(&d->directory, name, kith_clock_now());
 	if (g != NULL)
-		g->closed.has_closed = true;
+		g->closed = (struct kith_closed_name){.lookup_ages = KITH_LOOKUP_IDLE,
+						      .has_closed = true};
 	return true;
 }
 
