@@ -68,20 +68,15 @@ void kith_dialer_configure(struct kith_daemon *d)
 }
 
 /* New tests replace an unreadable file within seconds, so it does not prevent a start. */
-static void restore_file(struct kith_daemon *d, const struct kith_stored_kind *of)
-{
-	struct kith_report why = {0};
-
-	if (kith_stored_restore(d, of, &why) != KITH_FILE_OK)
-		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&why)));
-	kith_report_clear(&why);
-}
-
 void kith_dialer_restore(struct kith_daemon *d)
 {
-	restore_file(d, &kind);
+	struct kith_report why = {0};
+	const bool has_families = kith_stored_restore(d, &kind, &why) == KITH_FILE_OK;
+
+	if (kith_stored_restore(d, &lookups_kind, &why) != KITH_FILE_OK || !has_families)
+		kith_log(d->host.log, FILE_IGNORED, kith_f_text("what", kith_report_text(&why)));
+	kith_report_clear(&why);
 	kith_dialer_configure(d);
-	restore_file(d, &lookups_kind);
 }
 
 static void on_families(void *daemon, const struct kith_path_test *test, int omitted)
