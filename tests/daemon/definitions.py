@@ -268,6 +268,8 @@ def undrain_waits_for_a_warm_up_within_its_limit(w):
 
     w.kith("register", "slow", "--warm-up", "1h")
     w.kith("register", "fast", "--warm-up", "1s")
+    for weight in range(1, 60):  # so that the last step waits for the rate limit
+        w.put("/kith/v1/services/slow", {"name": "slow", "weight": weight, "warm_up_ms": 3600000})
     w.kith("drain", "fast")
     assert "fast is in use" in w.kith("undrain", "fast", "--wait", "--for", "1h")
     assert "warming up" not in w.kith("services", "fast") and warming() == {"slow"}

@@ -37,6 +37,7 @@ bool kith_warm_up_follow(struct kith_offers *o, kith_us now, struct kith_definit
 		o->revision += step_us > 0;
 	}
 	warmth->percent = 0;
+	warmth->has_steps = warmth->is_serving && step_us > 0;
 	if (warmth->is_serving && now - warmth->since < STEPS * step_us) {
 		const kith_us step = kith_us_elapsed(warmth->since, now) / step_us;
 
