@@ -59,7 +59,7 @@ void kith_tcp_short_segments(int fd);
  * MariaDB block a host that connects and never logs in. */
 int kith_tcp_test(const struct kith_addr *to);
 /* Returns 0 or the errno of a connection whose socket has become writable. If nothing listens on a local
- * port, the kernel may connect the socket to itself. That counts as refused, and frees the port at close. */
+ * port, the kernel may connect the socket to itself. That counts as refused; close() frees the port. */
 int kith_tcp_result(int fd);
 /* Makes fd a listener with short segments and returns it, or closes it and returns -1 with errno.
  * fd may be -1. */
