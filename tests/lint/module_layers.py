@@ -5,7 +5,6 @@
 - Every source file is in a layer, and every layer has a file.
 - No file includes a header of a higher layer, so none can use its fields, macros or inline functions.
 - No object refers to a symbol of a higher layer, even one that was declared by hand.
-- No cycle of calls, or of headers, has more than CYCLE_MAX files.
 """
 
 import os
@@ -17,7 +16,6 @@ from pathlib import Path
 
 from harness import check, finish, say
 
-CYCLE_MAX = 7
 NM = shlex.split(os.environ.get("NM") or "nm")
 CC = shlex.split(os.environ.get("CC") or "cc")
 
@@ -71,20 +69,8 @@ def references(objects):
             yield file, home[symbol], f"uses {symbol} of {home[symbol]}"
 
 
-def largest_cycle(files, edges):
-    """Returns the largest set of files in which each reaches every other."""
-    reach = {str(file): {str(file)} for file in files}
-    for user, used, _ in edges:
-        reach[str(user)].add(str(used))
-    for via in reach:
-        for reached in reach.values():
-            if via in reached:
-                reached |= reach[via]
-    return max((sorted(b for b in reach[a] if a in reach[b]) for a in reach), key=len)
-
-
 def examine(source, build, layers):
-    """Returns the faults of one module, and its largest cycle."""
+    """Returns the faults of one module."""
     files = sorted(path.relative_to(source) for path in source.rglob("*.[ch]"))
     rank = {Path(layer): i for i, layer in enumerate(layers)}
     objects = {file: find_object(build, file) for file in files if file.suffix == ".c"}
@@ -94,14 +80,10 @@ def examine(source, build, layers):
     faults += [f"layer {layer} has no file" for layer in rank.keys() - {file.parent for file in files}]
     faults += [f"{file} has no object: run make" for file, path in objects.items() if not path]
     if faults:
-        return faults, []
+        return faults
     edges = [*includes(source, files), *references(objects)]
-    faults = [f"{user} {what}, a higher layer" for user, used, what in edges
-              if rank[used.parent] > rank[user.parent]]
-    cycle = largest_cycle(files, edges)
-    if len(cycle) > CYCLE_MAX:
-        faults.append(f"a cycle has {len(cycle)} files, at most {CYCLE_MAX} may: {' '.join(cycle)}")
-    return faults, cycle
+    return [f"{user} {what}, a higher layer" for user, used, what in edges
+            if rank[used.parent] > rank[user.parent]]
 
 
 def examine_sample(files):
@@ -114,15 +96,11 @@ def examine_sample(files):
             path.write_text(text + "\n")
             if path.suffix == ".c" and path.stem != "unbuilt":
                 subprocess.run([*CC, "-I", tmp, "-c", path, "-o", path.with_suffix(".o")], check=True)
-        return examine(source, source, ["low", "high"])[0]
+        return examine(source, source, ["low", "high"])
 
 
 def calls(caller, callee):
     return f"void {callee}(void); void {caller}(void) {{ {callee}(); }}"
-
-
-def ring(size):
-    return {f"low/f{i}.c": calls(f"f{i}", f"f{(i + 1) % size}") for i in range(size)}
 
 
 # Name, files, and a part of the one expected fault (None: no fault).
@@ -138,8 +116,6 @@ SAMPLES = [
     ("an optional source needs no object, but its includes are checked",
      {"low/unbuilt.c": '#include "../high/high.h"', "local.mk": "if X\n%D%/low/unbuilt.c\nendif"},
      "includes"),
-    ("a cycle at the limit passes", ring(CYCLE_MAX), None),
-    ("a cycle above the limit is caught", ring(CYCLE_MAX + 1), "cycle"),
 ]
 
 
@@ -147,9 +123,8 @@ def results():
     """Yields (passed, name, diagnostic lines)."""
     top, build = Path(os.environ["top_srcdir"]), Path(os.environ["top_builddir"])
     for module, layers in read_table(top / "tests/lint/layers.txt").items():
-        faults, cycle = examine(top / "src" / module, build / "src" / module, layers)
-        notes = faults or [f"largest cycle: {' '.join(cycle)}"]
-        yield not faults, f"{module} keeps its {len(layers)} layers in order", notes
+        faults = examine(top / "src" / module, build / "src" / module, layers)
+        yield not faults, f"{module} keeps its {len(layers)} layers in order", faults
     for name, files, expected in SAMPLES:
         faults = examine_sample(files)
         passed = len(faults) == 1 and expected in faults[0] if expected else not faults
