@@ -5,6 +5,7 @@
  * - It makes the node rely on the owners of the services that this host was asked for in the last
  *   one to two hours (kith_node_rely()).
  * - It finds the instances that entered or left the answers for a reason outside their records.
+ * - It finds the instances that took a role over, lost it to a successor, or regained it.
  */
 #ifndef KITH_DIRECTORY_REVIEW_H
 #define KITH_DIRECTORY_REVIEW_H
@@ -22,6 +23,7 @@ struct kith_review {
 	bool is_watched;	/* a client waits for changes, so it still uses its last answers */
 	kith_review_f *changed; /* may be NULL; must not update the directory */
 	void *ctx;
+	void (*role_changed)(void *ctx, const struct kith_offer *o); /* likewise */
 };
 
 /* Reviews all members that changed since the last call, so that no later change hides one. Those

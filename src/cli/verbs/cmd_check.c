@@ -64,8 +64,14 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 		cells[5] = line;
 	}
 	if (tag != NULL) {
-		snprintf(tagged, sizeof(tagged), "%s%s%s", tag, line[0] != '\0' ? ": " : "", line);
-		cells[0] = strcmp(health, "passing") == 0 ? "tagged" : "untagged";
+		const char *answer = kith_reply_text(r, check, "answer", "");
+		const bool is_superseded = strcmp(answer, "superseded") == 0;
+		const bool is_tagged = strcmp(health, "passing") == 0 && !is_superseded;
+		const char *shown = has_short_target && !is_tagged ? answer : "";
+
+		snprintf(tagged, sizeof(tagged), "%s%s%s%s%s", tag, shown[0] != '\0' ? ": " : "", shown,
+			 line[0] != '\0' ? ": " : "", line);
+		cells[0] = is_tagged ? "tagged" : "untagged";
 		cells[has_short_target ? 5 : 4] = tagged;
 	}
 	kith_table_row(t, tag != NULL ? KITH_COLOR_GOOD : color_of(health), cells);

@@ -47,13 +47,15 @@ static void end(struct kith_job *job)
 void kith_job_done(struct kith_job *job, enum kith_service_health health)
 {
 	struct kith_checks *checks = job->checker->checks;
+	const struct kith_bytes output = {(const uint8_t *)job->output, job->len};
 
 	end(job);
 	if (job->is_early && health == KITH_SERVICE_CRITICAL)
 		kith_checks_skip(checks, kith_clock_now(), job->token);
+	else if (job->is_denial)
+		kith_checks_denial(checks, kith_clock_now(), job->token, health, output);
 	else
-		kith_checks_result(checks, kith_clock_now(), job->token, health,
-				   (struct kith_bytes){(const uint8_t *)job->output, job->len});
+		kith_checks_result(checks, kith_clock_now(), job->token, health, output);
 	free(job);
 }
 

@@ -62,6 +62,8 @@
 	X(SERVICE_RESUMED, "service.resumed", INFO, "a withheld service is published") \
 	X(FAMILY_OMITTED, "family.omitted", INFO, "answers omit an address that this host cannot reach") \
 	X(FAMILY_RESTORED, "family.restored", INFO, "answers give both address families again") \
+	X(ROLE_MOVED, "role.moved", INFO, "an instance has taken a role over") \
+	X(ROLE_SUPERSEDED, "role.superseded", WARN, "answers omit the role of a former holder") \
 	X(BREAKER_OPENED, "breaker.opened", WARN, "reported failures opened an instance's circuit breaker") \
 	X(BREAKER_TRIAL, "breaker.trial", INFO, "an instance is back in the answers, on trial") \
 	X(BREAKER_CLOSED, "breaker.closed", INFO, "an instance's circuit breaker closed") \

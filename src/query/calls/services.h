@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * query/calls/services.h: the rows kith.services, kith.pick, kith.register, kith.deregister,
- * kith.maintenance, kith.override, kith.checks and kith.check.
+ * kith.maintenance, kith.override, kith.promote, kith.checks and kith.check.
  *
  * A change goes to the node at once (query/services/offers.h). Its answer waits until the host has it
  * on disk, and says so; what lives for a session alone is answered at once.
@@ -29,6 +29,7 @@ bool kith_services_may_change(struct kith_request *r, const struct kith_definiti
 void kith_services_deregister(struct kith_request *r);
 void kith_services_drain(struct kith_request *r);
 void kith_services_override(struct kith_request *r); /* services_override.c */
+void kith_services_promote(struct kith_request *r); /* services_promote.c */
 /* Answers with an error of kith_overrides_set() or kith_timed_drain_start(). */
 void kith_services_refuse_override(struct kith_request *r, const char *id, int rc);
 /* Copies the argument "id", and returns the copy. An invalid one becomes "", which no service has. */

@@ -3,6 +3,7 @@
 #include "query/calls/services.h"
 
 #include "base/addr.h"
+#include "directory/claims.h"
 #include "directory/directory_in.h"
 #include "directory/external.h"
 #include "directory/grade.h"
@@ -131,6 +132,7 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 {
 	const struct kith_service *s = &offer->service;
 	struct kith_writer *w = &r->w;
+	struct kith_role_claim claim;
 
 	kith_write_map(w);
 	write_key_bytes(w, "name", s->name);
@@ -163,6 +165,8 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 	write_key_bytes(w, "note", s->note);
 	kith_write_key_bool(w, "maintenance", s->maintenance);
 	write_marks(w, s);
+	if (offer->route.is_superseded && kith_claim_of(s, &claim))
+		write_key_bytes(w, "superseded", claim.tag);
 	kith_write_key_bool(w, "usable", kith_offer_is_usable(offer));
 	kith_write_key_text(w, "grade", kith_grade_word(kith_offer_grade(offer)));
 	kith_write_key_text(w, "reason", kith_reason_word(kith_offer_reason(offer)));

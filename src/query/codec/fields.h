@@ -45,6 +45,8 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	  SHARED, "warning-weight", "N", "", "the weight during a warning (default: the same)") \
 	X(WARM_UP, "warm_up_ms", DURATION, 0, 86400 * KITH_SECOND, "warm-up", 1, "", \
 	  SHARED, "warm-up", "DUR", "", "raise the share to the weight over this time") \
+	X(SOLE_TAG, "sole_tag", TEXT, 1, KITH_FIELD_TEXT_MAX, "sole-tag", 1, "", \
+	  SHARED, "sole-tag", "TAG", "", "the checked tag that only one instance may have") \
 	X(EXTERNAL, "external", SWITCH, 0, 0, "external", 1, "", \
 	  OWN, "external", NULL, "", "it runs no kithd; the hosts that check it vote") \
 	X(FAIL_OPEN, "fail_open", SWITCH, 0, 0, "fail-open", 1, "", \

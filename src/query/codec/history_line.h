@@ -12,7 +12,7 @@
 #include <kith/types.h>
 
 #define KITH_HISTORY_FIELDS(X)                                                                     \
-	X(kind)	 /* "member", "service", "failover", "change", "daemon" */                         \
+	X(kind)	 /* "member", "service", "role", "failover", "change", "daemon" */                 \
 	X(event) /* "failed", "removed", the name of a call */                                     \
 	X(node)                                                                                    \
 	X(service)                                                                                 \

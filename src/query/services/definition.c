@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "directory/weights.h"
+#include "query/services/claim.h"
 #include "query/services/external_rules.h"
 #include "query/services/meta_write.h"
 
@@ -17,7 +18,7 @@ enum { PAIRS_MAX = KITH_META_KEYS_MAX, HOST_MAX = 253 }; /* twice Consul's limit
 struct reading {
 	struct kith_definition *d;
 	size_t used; /* of d->values */
-	bool is_configured;
+	bool is_configured, is_stored;
 	char *why;
 	size_t size;
 };
@@ -354,12 +355,13 @@ static int read_checks(struct reading *g, struct kith_value map)
 }
 
 /* The record must fit with all tags of the checks, or a promotion could not be published. Each tag is in
- * the list of the meta, too. */
-static bool has_room_for_checked_tags(const struct kith_definition *d)
+ * the list of the meta, too. An earlier release has stored definitions without room for a claim. */
+static bool has_room_for_checked_tags(const struct kith_definition *d, bool is_stored)
 {
 	enum { HEAD_BYTES = 3 }; /* of a msgpack text, array or map */
 	size_t bytes = d->tags_len + d->meta_len + strlen(KITH_CHECKED_TAGS_KEY) + (size_t)4 * HEAD_BYTES;
 	uint32_t checked = 0, tags = 0, keys = 0;
+	const struct kith_check *role = is_stored ? NULL : kith_claim_check(d);
 	struct kith_service_def def;
 	struct kith_bytes key, value;
 
@@ -369,6 +371,11 @@ static bool has_room_for_checked_tags(const struct kith_definition *d)
 	}
 	if (checked == 0)
 		return true;
+	if (role != NULL) {
+		bytes += strlen(kith_meta_fields[KITH_META_CLAIM].key) + strlen(role->tag) +
+			 KITH_CLAIM_TEXT_SIZE - KITH_CHECK_TAG_MAX + (size_t)2 * HEAD_BYTES;
+		keys++;
+	}
 	kith_definition_def(d, &def);
 	for (size_t at = 0; kith_text_next(def.tags, &at, &key);)
 		tags++;
@@ -449,6 +456,28 @@ static int read_warm_up(struct reading *g, struct kith_value map)
 	return 0;
 }
 
+/* Clients without the argument give the meta pair themselves. A stored service may have lost the check. */
+static int read_sole_tag(struct reading *g, struct kith_value map)
+{
+	char tag[KITH_CHECK_TAG_MAX + 1] = "";
+	const int rc = read_text(g, map, "sole_tag", 1, KITH_CHECK_TAG_MAX, tag);
+	struct kith_service_def def;
+
+	if (rc != 0)
+		return rc;
+	if (tag[0] != '\0' && !kith_meta_put(g->d, kith_meta_fields[KITH_META_SOLE_TAG].key, tag))
+		return too_big(g);
+	kith_definition_def(g->d, &def);
+	if (g->is_stored || kith_meta_get(def.meta, KITH_META_SOLE_TAG).len == 0 ||
+	    kith_claim_check(g->d) != NULL)
+		return 0;
+	if (kith_meta_has_mark(def.meta, KITH_META_EXTERNAL))
+		return object(g, tag[0] != '\0' ? "sole_tag" : "meta",
+			      "cannot give an external service a sole tag; remove that tag");
+	return tag[0] != '\0' ? object(g, "sole_tag", "must name the tag of a role check; add that check")
+			      : object(g, "meta", "must give kith-sole-tag the tag of a role check");
+}
+
 /* --- the whole ------------------------------------------------------------------------------- */
 
 static int read_values(struct reading *g, struct kith_value map)
@@ -473,13 +502,12 @@ static int read_values(struct reading *g, struct kith_value map)
 	return rc;
 }
 
-static int read_all(struct kith_value map, struct kith_definition *out, bool is_configured, char *why,
-		    size_t size)
+static int read_all(struct kith_value map, struct kith_definition *out, struct reading g)
 {
 	struct kith_definition d;
-	struct reading g = {.d = &d, .is_configured = is_configured, .why = why, .size = size};
 	int rc;
 
+	g.d = &d;
 	memset(&d, 0, offsetof(struct kith_definition, checks));
 	d.weight = 1;
 	rc = read_text(&g, map, "name", 1, KITH_SERVICE_NAME_MAX, d.name);
@@ -488,7 +516,7 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 	if (rc == 0)
 		memcpy(d.id, d.name, sizeof(d.name));
 	/* The id keeps the client's spelling, because the client deregisters with it. */
-	if (rc == 0 && !is_configured)
+	if (rc == 0 && !g.is_configured)
 		kith_text_trim_name(d.name);
 	if (rc == 0)
 		rc = read_text(&g, map, "id", 1, KITH_SERVICE_ID_MAX, d.id);
@@ -513,8 +541,10 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 	if (rc == 0)
 		rc = read_warm_up(&g, map);
 	if (rc == 0)
+		rc = read_sole_tag(&g, map);
+	if (rc == 0)
 		rc = read_text(&g, map, "ignored", 0, KITH_IGNORED_MAX, d.ignored);
-	if (rc == 0 && !has_room_for_checked_tags(&d))
+	if (rc == 0 && !has_room_for_checked_tags(&d, g.is_stored))
 		rc = too_big(&g);
 	if (rc == 0)
 		kith_definition_copy(out, &d);
@@ -523,13 +553,18 @@ static int read_all(struct kith_value map, struct kith_definition *out, bool is_
 
 int kith_definition_read(struct kith_value map, struct kith_definition *d, char *why, size_t size)
 {
-	return read_all(map, d, false, why, size);
+	return read_all(map, d, (struct reading){.why = why, .size = size});
+}
+
+int kith_definition_read_stored(struct kith_value map, struct kith_definition *d, char *why, size_t size)
+{
+	return read_all(map, d, (struct reading){.is_stored = true, .why = why, .size = size});
 }
 
 int kith_definition_read_configured(struct kith_value map, struct kith_definition *d, char *why,
 				    size_t size)
 {
-	return read_all(map, d, true, why, size);
+	return read_all(map, d, (struct reading){.is_configured = true, .why = why, .size = size});
 }
 
 void kith_definition_def(const struct kith_definition *d, struct kith_service_def *def)

@@ -2,7 +2,8 @@
 /*
  * query/services/published.h: composes the record that this host publishes for a local service.
  *
- *	definition -> addresses -> tags and meta -> marks -> health -> warm-up -> sockets -> weight -> drain
+ *	definition -> addresses -> tags and meta -> claim -> marks -> health -> warm-up -> sockets
+ *	-> weight -> drain
  *
  * The tags are those of the definition or of its twin, and those that its checks grant. The operator's
  * override comes last: it can remove a tag that has a check, but cannot grant it.
@@ -29,7 +30,7 @@ struct kith_published {
 	bool is_local; /* it is critical only for that reason; see base/listening.h */
 	uint8_t tags[KITH_SERVICE_WORDS_MAX], meta[KITH_SERVICE_WORDS_MAX];
 	uint8_t stated_meta[KITH_SERVICE_WORDS_MAX], marked_meta[KITH_SERVICE_WORDS_MAX];
-	uint8_t warming_meta[KITH_SERVICE_WORDS_MAX];
+	uint8_t claimed_meta[KITH_SERVICE_WORDS_MAX], warming_meta[KITH_SERVICE_WORDS_MAX];
 };
 
 /* The definition need not be registered yet. */

@@ -4,6 +4,7 @@
 #include "directory/grade.h"
 #include "directory/review.h"
 #include "query/state/changes.h"
+#include "query/state/roles.h"
 
 #include <string.h>
 
@@ -116,6 +117,12 @@ static void on_changed(void *ctx, const struct kith_offer *o, bool follows_statu
 	kith_history_decision(s, o);
 }
 
+static void on_role_changed(void *ctx, const struct kith_offer *o)
+{
+	wake_watchers(ctx, o, tripped_word(o));
+	kith_roles_report(ctx, o);
+}
+
 /* Without services, the directory can wait for the next turn of the loop. */
 static bool is_behind(const struct kith_app *s)
 {
@@ -143,8 +150,9 @@ void kith_decisions_tick(struct kith_app *s)
 		s->changed_unlisted = kith_changes_news(s, KITH_CHANGED_MEMBER);
 	d->alone.has_news = d->families.has_news = d->families.has_member_news = false;
 	if (kith_list_is_empty(&d->routing.queue))
-		kith_review(d, &(struct kith_review){s->host.node, s->t.now,
-						     s->changed_awaited != 0, on_changed, s});
+		kith_review(d,
+			    &(struct kith_review){s->host.node, s->t.now, s->changed_awaited != 0,
+						  on_changed, s, on_role_changed});
 }
 
 kith_us kith_decisions_deadline(const struct kith_app *s)

@@ -15,7 +15,7 @@ uint32_t kith_proof_count_members(const struct kith_app *s)
 	return count;
 }
 
-static bool is_unsynced(const struct kith_app *s)
+bool kith_proof_is_unsynced(const struct kith_app *s)
 {
 	struct kith_view view;
 
@@ -29,6 +29,6 @@ void kith_proof_write(struct kith_writer *w, const struct kith_app *s, uint64_t 
 {
 	if (unproven > 0)
 		kith_write_key_u64(w, "unproven", unproven);
-	if (is_unsynced(s))
+	if (kith_proof_is_unsynced(s))
 		kith_write_key_bool(w, "unsynced", true);
 }

@@ -10,6 +10,8 @@
 
 /* Counts the live members for which kith_node_is_unproven() holds. */
 uint32_t kith_proof_count_members(const struct kith_app *s);
+/* Returns whether the node may lack what happened while kithd was stopped. */
+bool kith_proof_is_unsynced(const struct kith_app *s);
 /* Adds "unproven" to a reply if that many of its matches may be down, and "unsynced" if it may lack
  * what happened while kithd was stopped. */
 void kith_proof_write(struct kith_writer *w, const struct kith_app *s, uint64_t unproven);

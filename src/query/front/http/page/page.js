@@ -425,7 +425,7 @@ async function drawInstances(ul, name) {
 	list(ul, rows, s => s.node_id + s.id, () => make("li"), (li, s) => {
 		const word = s.stale ? "stale" : cause(s);
 		const where = joined([`${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${word}`
-			+ (word === "drained" ? until(s) : ""), s.note,
+			+ (word === "drained" ? until(s) : ""), s.note, s.superseded && `superseded as ${s.superseded}`,
 			s.weight_overridden ? `weight ${s.weight} (overridden)` : s.overridden && "overridden"], ", ");
 		put(li, where, shape(word), where);
 	});
