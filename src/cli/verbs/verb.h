@@ -90,6 +90,7 @@ struct kith_verb {
 	X(drain) \
 	X(undrain) \
 	X(check) \
+	X(promote) \
 	X(report) \
 	X(run) \
 	X(event) \
