@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "directory/difference.h"
 #include "query/codec/apart.h"
 #include "query/codec/calls.h"
 #include "query/state/absence.h"
@@ -136,9 +137,10 @@ static void log_clock(const struct kith_host *h, const struct kith_event *e)
 }
 
 /* Logs a local service with its state. A failed check also gets a warning with its output. */
-static void log_own_service(const struct kith_host *h, enum kith_log_id id, const struct kith_event *e)
+static void log_own_service(const struct kith_host *h, enum kith_log_id id, const struct kith_event *e,
+			    const char *changes)
 {
-	struct kith_log_field fields[5] = {
+	struct kith_log_field fields[6] = {
 		kith_f_text("service", e->service), kith_f_text("id", e->service_id)};
 	char note[KITH_SERVICE_NOTE_MAX + 1];
 	struct kith_service s;
@@ -151,6 +153,8 @@ static void log_own_service(const struct kith_host *h, enum kith_log_id id, cons
 	fields[2] = kith_f_text("health", kith_service_health_name(e->health));
 	if (s.maintenance)
 		fields[3] = kith_f_text("drained", "yes");
+	if (changes[0] != '\0')
+		fields[3 + s.maintenance] = kith_f_text("changes", changes);
 	kith_log_write(h->log, id, fields);
 	/* The note of a drained service is the reason for the drain. */
 	if (e->health == KITH_SERVICE_PASSING || s.health != e->health || s.maintenance ||
@@ -161,8 +165,10 @@ static void log_own_service(const struct kith_host *h, enum kith_log_id id, cons
 	kith_log_write(h->log, KITH_LOG_ID_SERVICE_UNHEALTHY, fields);
 }
 
-static void log_service(const struct kith_host *h, const struct kith_event *e)
+static void log_service(struct kith_daemon *d, const struct kith_event *e)
 {
+	const struct kith_difference difference = kith_difference_of(&d->directory, e);
+	const struct kith_host *h = &d->host;
 	static const enum kith_log_id own[] = {
 		[KITH_SERVICE_ADDED] = KITH_LOG_ID_SERVICE_ADDED,
 		[KITH_SERVICE_CHANGED] = KITH_LOG_ID_SERVICE_CHANGED,
@@ -176,8 +182,8 @@ static void log_service(const struct kith_host *h, const struct kith_event *e)
 	char mid_text[33];
 	struct kith_member m;
 
-	if (kith_events_is_own(h, e))
-		log_own_service(h, own[e->change], e);
+	if (kith_events_is_own(h, e) && !difference.is_minor)
+		log_own_service(h, own[e->change], e, difference.text);
 	else
 		kith_log(h->log, SERVICE_HEARD, kith_f_text("service", e->service),
 			 kith_f_text("id", e->service_id),
@@ -193,7 +199,7 @@ bool kith_events_is_own(const struct kith_host *h, const struct kith_event *e)
 	return memcmp(self.mid.b, e->mid.b, sizeof self.mid.b) == 0;
 }
 
-static void log_event(const struct kith_daemon *d, const struct kith_event *e)
+static void log_event(struct kith_daemon *d, const struct kith_event *e)
 {
 	const struct kith_host *h = &d->host;
 
@@ -255,7 +261,7 @@ static void log_event(const struct kith_daemon *d, const struct kith_event *e)
 		log_clock(h, e);
 		break;
 	case KITH_EVENT_SERVICE:
-		log_service(h, e);
+		log_service(d, e);
 		break;
 	case KITH_EVENT_LEAVE_DONE: /* the stop says so */
 	case KITH_EVENT_PING:       /* who asked is answered */
