@@ -23,6 +23,9 @@ tests_bench_bench_seal_LDADD = $(room_libs) $(SODIUM_LIBS) $(MSGPACK_LIBS)
 EXTRA_PROGRAMS += %D%/bench_join
 tests_bench_bench_join_LDADD = $(core_ldadd)
 
+EXTRA_PROGRAMS += %D%/bench_claims
+tests_bench_bench_claims_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
+
 EXTRA_PROGRAMS += %D%/bench_directory
 tests_bench_bench_directory_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
 

@@ -19,6 +19,10 @@ fuzz_programs += %D%/fuzz_certificate
 tests_fuzz_fuzz_certificate_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_certificate.in
 
+fuzz_programs += %D%/fuzz_claim
+tests_fuzz_fuzz_claim_LDADD = libkith_query.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_claim.in
+
 fuzz_programs += %D%/fuzz_summary
 tests_fuzz_fuzz_summary_LDADD = libkith_query.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_summary.in

@@ -24,6 +24,8 @@ tests_unit_directory_test_directory_alone_LDADD = libkith_dnsclient.la $(dns_lib
 ci_programs += %D%/directory/test_directory_candidates
 tests_unit_directory_test_directory_candidates_LDADD = libkith_agent.la libkith_dnsclient.la $(dns_libs) \
 	$(churn_ldadd) $(PTHREAD_LIBS)
+unit_tests += %D%/directory/test_directory_claims
+tests_unit_directory_test_directory_claims_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/directory/test_directory_closed
 tests_unit_directory_test_directory_closed_LDADD = libkith_dnsclient.la $(dns_libs) $(http_ldadd)
 unit_tests += %D%/directory/test_directory_closed_answers
