@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# The recipes of kith-peers(7) with Debian's etcd and NATS, and conda-forge's RabbitMQ and PostgreSQL.
+# The recipes of kith-peers(7) with Debian's etcd and NATS, and conda-forge's RabbitMQ, PostgreSQL and Redis.
 # Arguments, such as etcd_staggered, go to tests/lab/long_peers.py.
 
 . "${top_srcdir:?}/tests/support/tap.sh"
@@ -11,8 +11,9 @@ programs=$top_srcdir/build-check-peers
 conda=$programs/conda
 make -C "${top_builddir:?}" tests/lab/switch || exit 99
 sh "$top_srcdir/contrib/dist/unpack.sh" "$programs" nats-server || exit 99
-[ -x "$conda/bin/rabbitmq-server" ] ||
-	micromamba create -y -p "$conda" --override-channels -c conda-forge rabbitmq-server=4.2 postgresql=18 ||
+[ -x "$conda/bin/redis-server" ] ||
+	micromamba create -y -p "$conda" --override-channels -c conda-forge rabbitmq-server=4.2 postgresql=18 \
+		redis-server ||
 	exit 99
 # RabbitMQ's wrappers in bin/ would give all brokers one directory.
 PATH=$programs/bin:$conda/lib/rabbitmq/sbin:$conda/lib/erlang/bin:$conda/bin:$PATH \

@@ -101,6 +101,11 @@ def change_services(d):
     port = re.search(r"http\.listen addr=127.0.0.1:(\d+)", d.log())[1]
     d.call("PUT", "services/db", {"name": "db", "external": True, "addrs": ["127.0.0.1"], "checks": [
         {"kind": "http", "target": f"http://127.0.0.1:{port}/", "headers": ["A: b"], "notes": "n"}]})
+    d.call("PUT", "services/pg", {"name": "pg", "sole_tag": "rw",
+                                  "checks": [{"kind": "tcp", "target": port, "tag": "rw"}]})
+    until(lambda: d.call("GET", "services?filter=tag=rw")["services"])
+    d.call("POST", "promote", {"id": "pg"})
+    d.call("DELETE", "services/pg")
     d.call("POST", "import", {"files": {"mail.hcl": 'service { name = "mail" }'}})
     d.call("DELETE", "services/mail")
     d.call("DELETE", "services/unknown", status=404)

@@ -70,6 +70,86 @@ def bad_settings_are_refused_without_their_value(d):
     assert "only one check" in d.kith("register", "db", *["--check-tag=a=http://127.0.0.1:1/"] * 2, code=2)
 
 
+def two_servers(d, *more):
+    """Each of the instances one and two has the role while the file names it."""
+    (d.home / "role").write_text("one")
+    configure(d, "[checks]", "exec = yes",
+              *(line for name in ("one", "two") for line in (
+                  "[service.db]", f"id = {name}", "check.interval = 100ms", *more,
+                  f"check.tag.primary = grep -q {name} {d.home}/role")))
+    names_primary(d, "one")
+    until(lambda: "primary: no" in d.kith("check", "two"))
+
+
+def names_primary(d, *ids):
+    path = "/kith/v1/services?filter=tag=primary"
+    until(lambda: [s["id"] for s in d.json(path)["services"]] == list(ids))
+
+
+def entries(d, name):
+    return [(e["id"], e["event"], e["reason"]) for e in d.json(f"/kith/v1/history?name={name}")["history"]]
+
+
+def a_stale_primary_is_reported_and_can_be_promoted(d):
+    two_servers(d, "sole-tag = primary")
+    (d.home / "role").write_text("one two")
+    names_primary(d, "two")
+    until(lambda: "primary: superseded" in d.kith("check", "one"))
+    assert "superseded as primary" in d.kith("services", "db")
+    status = json.loads(d.kith("--json", "status", code=1))
+    problem, = (p for p in status["problems"] if p["code"] == "role_superseded")
+    assert problem["message"] == "one on a still runs as primary, but two on a has superseded it", problem
+    moves = [("one", "superseded", "it has lost the role primary to two on a"),
+             ("two", "promoted", "it takes the role primary from one on a")]
+    assert sorted(e for e in entries(d, "db") if e[1] in ("promoted", "superseded")) == moves
+    assert d.log().count(" role.moved ") == d.log().count(" role.superseded ") == 1, d.log()
+    d.kill_and_restart()
+    names_primary(d, "two")
+    until(lambda: "primary: superseded" in d.kith("check", "one"))
+    suggested = re.search(r"kith (promote \S+)$", problem["hint"])[1].split()
+    assert "supersedes every earlier holder" in d.kith(*suggested)
+    d.kill_and_restart()
+    names_primary(d, "one")
+    (d.home / "role").write_text("one")
+    until(lambda: "role_" not in d.ask("/kith/v1/status"))
+    assert "does not pass" in d.kith("promote", "two", code=6)
+    (d.home / "role").unlink()
+    until(lambda: "primary: error: grep:" in d.kith("check", "one"))
+    configure(d)
+
+
+def an_undeclared_switchover_names_the_former_holder(d):
+    two_servers(d)
+    (d.home / "role").write_text("two")
+    move = ("two", "promoted", "it alone has the role primary, which one on a has given up")
+    until(lambda: move in entries(d, "db") or "takes the role primary from one" in entries(d, "two")[-1][2])
+    configure(d)
+
+
+def a_sole_tag_needs_its_check(d):
+    assert "--sole-tag" in (said := d.kith("register", "db", "--sole-tag", "rw", code=2)), said
+    assert "role check" in d.kith("register", "db", "--meta", "kith-sole-tag=rw", code=2)
+    d.register("plain")
+    assert "has no role with one holder" in d.kith("promote", "plain", code=6)
+    assert "no service with the id" in d.kith("promote", "unknown", code=1)
+
+
+def the_history_names_what_changed(d):
+    def changes():
+        return [reason.removeprefix("in the answers: passing") for _, event, reason in entries(d, "warm")
+                if event == "changed" and "passing" in reason]
+
+    d.kith("register", "warm", "--warm-up", "1s")
+    until(lambda: changes() == ["; warm-up ended"])
+    d.kith("override", "warm", "--weight", "5", "--tag", f"key={SECRET}")
+    until(lambda: changes()[1:] == ["; tag key=... added, weight from 1 to 5"])
+    assert d.log().count("service.changed service=warm") == 2 and SECRET not in d.log(), d.log()
+    d.restart()
+    d.kith("drain", "warm")
+    d.kith("undrain", "warm")
+    until(lambda: changes()[2:] == ["; warm-up begun", "; warm-up ended"])
+
+
 class Patroni(http.server.BaseHTTPRequestHandler):
     role = "/replica"
 
@@ -97,6 +177,7 @@ def a_url_decides_a_tag(d):
         Patroni.role = "/primary"
         has_tags(d, "flag", "primary")
         has_tags(d, "api", "primary")
+        until(lambda: "standby: no" in d.kith("check", "flag"))
         server.shutdown()
 
 
@@ -107,7 +188,9 @@ def main():
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
         d = Daemon(home)
         run_cases([a_command_decides_a_tag, bad_settings_are_refused_without_their_value,
-                   a_url_decides_a_tag], d)
+                   a_stale_primary_is_reported_and_can_be_promoted,
+                   an_undeclared_switchover_names_the_former_holder, a_sole_tag_needs_its_check,
+                   the_history_names_what_changed, a_url_decides_a_tag], d)
         d.end()
     finish()
 

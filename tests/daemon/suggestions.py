@@ -67,6 +67,7 @@ ELSEWHERE = {
     "kith key copy THIS.authority --authority OTHER": ("tests/daemon/rotation.py", '"copy", "prod.auth'),
     "kith authority pool NAME": ("tests/daemon/rotation.py", '"authority", "pool"'),
     "kith help %s SUBCOMMAND": ("tests/daemon/slips.py", '"help", name, sub'),
+    **dict.fromkeys(("kith promote ID", "kith promote%s"), ("tests/daemon/roles.py", "d.kith(*suggested)")),
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),

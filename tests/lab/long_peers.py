@@ -7,6 +7,8 @@ No start script may exit. Arguments select runs, such as etcd_staggered.
 """
 
 import contextlib
+import re
+import shutil
 import statistics
 import threading
 import time
@@ -18,11 +20,12 @@ from networks.answers import A, resolve
 from networks.job import command
 from networks.wiring import isolate
 from peer_hosts import CONF, Peer, cut_power
-from peer_programs import Etcd, Nats, Postgres, Rabbit, UpgradedPostgres
+from peer_programs import Etcd, Nats, Postgres, Rabbit, Redis, UpgradedPostgres
 
 FORMING_S = 240
 PROMOTIONS = 10
 LOOKUP_GAP_S = 0.01
+WRITES_BESIDE_STALE = 50
 
 
 class Cluster:
@@ -198,6 +201,62 @@ def promotions(cluster):
     check("only the former recipe fails a check on a standby", failing == ["pg-primary"], failing)
 
 
+def fail_over(cluster, old, new):
+    """The standby is promoted at once. The old primary then reboots, and later becomes a standby."""
+    def is_degraded():
+        return any(problem["code"] == "role_superseded" and problem["member"] == old.name
+                   for problem in client.kith("status")["problems"])
+
+    program, client = cluster.program, cluster.spare
+    cut_power([old])
+    new.sh(program.commands[1])
+    with looking_up(client, [program.PRIMARY]) as answers:
+        assert becomes_true(lambda: answers and answers[-1][1][program.PRIMARY] == [new.address()],
+                            FORMING_S) is not None, answers[-1]
+        booted, writes = time.monotonic(), 0
+        cluster.start([old])
+        while writes < WRITES_BESIDE_STALE:
+            assert time.monotonic() < booted + FORMING_S, "the status does not report the stale primary"
+            program.store(client, word := f"word{len(cluster.words)}")
+            cluster.words.add(word)
+            writes += is_degraded()
+    answers = [answer[program.PRIMARY] for at, answer in answers if at >= booted]
+    check(f"{program.section}: all answers name only the successor",
+          all(answer == [new.address()] for answer in answers))
+    check(f"{program.section}: the successor has each write", cluster.words <= set(program.words(new)))
+    say(f"{len(answers)} answers, and {len(cluster.words)} writes so far")
+    cut_power([old])
+    shutil.rmtree(old.home / "data")
+    cluster.start([old])
+    cluster.claim_one("a failover")
+    cluster.retry(lambda: await_no(old))
+
+
+def await_no(host):
+    if not any(row.get("answer") == "no" for row in host.kith("check")["checks"]):
+        raise Failed(f"{host.name} has not seen its standby yet")
+
+
+def failback(cluster):
+    first, second, _ = cluster.hosts
+    cluster.spare.boot()
+    cluster.start(cluster.hosts)
+    cluster.claim_one("a cold start")
+    cluster.retry(lambda: await_no(second))
+    fail_over(cluster, first, second)
+    fail_over(cluster, second, first)
+
+
+def undeclared_failback(cluster):
+    """The same with the recipes of 2.1.0."""
+    failback(cluster)
+
+
+def without(keys, program):
+    program.conf = re.sub(rf"^({keys}) = .*\n", "", program.conf, flags=re.M)
+    return program
+
+
 def staggered(cluster):
     """Each host boots once the earlier ones have done all that they can."""
     for count, host in enumerate(cluster.hosts, 1):
@@ -262,4 +321,7 @@ def scene_of(program, situation, conf=CONF):
 
 run(*(scene_of(program(), situation) for program in (Etcd, Nats, Rabbit, Postgres)
       for situation in (life, staggered, early_partition, late_partition)),
-    scene_of(UpgradedPostgres(), promotions, conf=""))
+    scene_of(UpgradedPostgres(), promotions, conf=""),
+    *(scene_of(without(keys, program()), situation, conf="") for program in (Postgres, Redis)
+      for keys, situation in (("check.interval", failback),
+                              ("check.interval|sole-tag", undeclared_failback))))

@@ -170,6 +170,35 @@ class Postgres(Program):
         return primaries[0].rstrip("."), 1 + len(standbys)
 
 
+class Redis(Program):
+    """kith-services(5) has its settings. A replica follows the primary's name."""
+    section, service = "Redis", "redis"
+    has_founder = True
+    PRIMARY = "primary.redis.service.kith.internal"
+    commands = None, "redis-cli replicaof no one && redis-cli config rewrite"
+    script = f"""if [ ! -d data ]; then
+            kith wait 'service redis==1 where tag=primary' --for 1h
+            mkdir data && echo replicaof {PRIMARY} 6379 >data/redis.conf
+        fi
+        exec redis-server data/redis.conf --dir "$PWD/data" --protected-mode no --appendonly yes"""
+
+    def __init__(self):
+        self.conf = "[checks]\nexec = yes\n" + recipes("kith-services.5", "Roles")[0]
+
+    def found(self, host):
+        host.sh("mkdir data && touch data/redis.conf")
+
+    def store(self, host, word):
+        host.sh(f"redis-cli -e -h {self.PRIMARY} sadd words {word}")
+
+    def words(self, host):
+        return host.sh("redis-cli -e smembers words").split()
+
+    def view(self, host):
+        state = host.sh(f"redis-cli -e -h {self.PRIMARY} info replication")
+        return re.search(r"master_replid:(\w+)", state)[1], 1 + state.count("state=online")
+
+
 class UpgradedPostgres(Postgres):
     """Also has the second service of release 1.7.0's recipe, as hosts do until all clients have moved."""
     FORMER = "pg-primary.service.kith.internal"

@@ -112,6 +112,31 @@ def register_role(host):
     return host.run(f"register web:80 --check-tag primary=http://{host.ip}:{PORT + 3}/")
 
 
+def await_roles(host):
+    until(lambda: all("answer" in check for check in host.ask("checks")["checks"]), "the role checks")
+    return host.run("wait ready")
+
+
+def register_holder(name):
+    """The role check passes, because it connects to kithd itself. The second holder yields."""
+    def step(host):
+        check = {"kind": "tcp", "target": f"{host.ip}:{PORT}", "tag": "primary", "interval_ms": 100}
+        host.http("PUT", f"/kith/v1/services/{name}",
+                  {"name": "db", "sole_tag": "primary", "checks": [check]})
+        return await_roles(host)
+    return step
+
+
+def start_holders(host):
+    status, text = host.start()
+    return (status, text) if status else await_roles(host)
+
+
+def defeated(host):
+    return [row["id"] for row in host.ask("services?all=true")["services"]
+            if "superseded" in row] if host.is_running() else []
+
+
 def peer_arrives(host):
     """kithd stores a new member without being asked, at the latest when it stops."""
     peer = host.spawn_kithd("b", PORT + 1, "peer")
@@ -356,6 +381,8 @@ ROWS = [
     Row("deregister-overridden", [*WEB, OVERRIDE], "deregister web", START, OVERRIDES),
     Row("register-overridden", [*WEB, OVERRIDE, "deregister web"], "register web:81", START, OVERRIDES),
     Row("register-role", WEB, register_role, START, {"checks": listing("check", "checks", "id", "tag")}),
+    Row("promote", [*FOUNDED, START, register_holder("one"), register_holder("two")], "promote two",
+        start_holders, {"superseded": defeated}),
     Row("tag", WEB, "tag set --persist k=v", START, covers="tags"),
     Row("check", [*FOUNDED, START, "register web:80 --check-ttl 1h", "check web pass"],
         "check web fail", START),

@@ -208,6 +208,13 @@ def override(c, d, rng):
     change(c, d, request, {(kind, sid): value for kind, value in changes.items()}, ("service", sid))
 
 
+@step(1, "kith.promote")
+def promote(c, d, rng):
+    """The role check may not pass."""
+    change(c, d, native(c, rng, "kith.promote", {"id": "fixed"}, ["promote", "fixed"]), {},
+           refusals=["refused"])
+
+
 @step(3)
 def change_role(_, d, __):
     if d.role.exists():
