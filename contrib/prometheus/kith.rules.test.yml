@@ -413,6 +413,19 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: prod, code: certificate_expires}
             exp_annotations: {summary: "1 hosts of prod report certificate_expires: kith status --all names them"}
+  # A former primary returns, and stays.
+  - interval: 1m
+    input_series:
+      - {series: 'kith_node_info{instance="a",cluster="prod"}', values: '1x60'}
+      - {series: 'kith_problems{instance="a",code="role_superseded",severity="fault"}', values: '1x60'}
+    alert_rule_test:
+      - {alertname: KithStalePrimary, eval_time: 1m}
+      - {alertname: KithProblem, eval_time: 6m}
+      - alertname: KithStalePrimary
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {cluster: prod}
+            exp_annotations: {summary: "a former primary still runs in prod: kith status names it and the cure"}
   # Two hubs reach each other only through a laptop, so no member fails.
   - interval: 1m
     input_series:

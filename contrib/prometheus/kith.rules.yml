@@ -30,7 +30,7 @@ groups:
           count by (cluster, code) (
             kith_problems{severity="fault",
               code!~"members?_failed|member_(overdue|quarantined|expired)|isolated|self_unhealthy|names_shared",
-              code!~"renewal_overdue|clock_differs|duplicate_identity|reload_failed"}
+              code!~"renewal_overdue|clock_differs|duplicate_identity|reload_failed|role_superseded"}
             * on (instance) group_left (cluster) instance:kith_node_info:unique)
         for: 5m
         annotations:
@@ -236,6 +236,15 @@ groups:
         for: 5m
         annotations:
           summary: "no usable instance of {{ $labels.service }} in {{ $labels.cluster }} has the tag {{ $labels.tag }}"
+
+      - alert: KithStalePrimary
+        # After a switchover, the former holder's next check ends the problem.
+        expr: >
+          count by (cluster) (kith_problems{code="role_superseded"}
+            * on (instance) group_left (cluster) instance:kith_node_info:unique)
+        for: 2m
+        annotations:
+          summary: "a former primary still runs in {{ $labels.cluster }}: kith status names it and the cure"
 
       - alert: KithTagShared
         # Add any other tag that several instances may have.
