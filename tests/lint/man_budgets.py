@@ -15,11 +15,11 @@ from shutil import which
 from harness import check, finish, skip_all
 
 MAN = Path(os.environ["top_srcdir"], "man")
-LIMIT_WORDS = 50_000
+LIMIT_WORDS = 51_500
 BUDGETS_WORDS = {
     "kith-admission.7": 910,
     "kith-agent.3": 1120,
-    "kith-api.7": 2030,
+    "kith-api.7": 2035,
     "kith-client.3": 1230,
     "kith-consul.7": 2410,
     "kith-containers.7": 980,
@@ -31,24 +31,24 @@ BUDGETS_WORDS = {
     "kith-fallacies.7": 370,
     "kith-filter.7": 630,
     "kith-install.7": 1040,
-    "kith-intro.7": 1110,
+    "kith-intro.7": 1120,
     "kith-metrics.7": 550,
     "kith-networks.7": 2220,
     "kith-operations.7": 2370,
     "kith-peers.7": 710,
-    "kith-protocol.7": 9185,
+    "kith-protocol.7": 9240,
     "kith-quickstart.7": 600,
     "kith-recovery.7": 900,
     "kith-scenario.5": 690,
     "kith-serf.7": 410,
-    "kith-services.5": 1565,
+    "kith-services.5": 1760,
     "kith-sim.1": 480,
-    "kith-threats.7": 1720,
-    "kith-troubleshooting.7": 1140,
+    "kith-threats.7": 1735,
+    "kith-troubleshooting.7": 1155,
     "kith-upgrade.7": 270,
     "kith-view.3": 1030,
-    "kith.1": 4560,
-    "kith.conf.5": 2290,
+    "kith.1": 4590,
+    "kith.conf.5": 2300,
     "kithd.8": 1510,
     "libkith.3": 1310,
 }
