@@ -5,9 +5,9 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "directory/weights.h"
-#include "query/services/claim.h"
 #include "query/services/external_rules.h"
 #include "query/services/meta_write.h"
+#include "query/services/role.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -354,36 +354,6 @@ static int read_checks(struct reading *g, struct kith_value map)
 	return 0;
 }
 
-/* The record must fit with all tags of the checks, or a promotion could not be published. Each tag is in
- * the list of the meta, too. An earlier release has stored definitions without room for a claim. */
-static bool has_room_for_checked_tags(const struct kith_definition *d, bool is_stored)
-{
-	enum { HEAD_BYTES = 3 }; /* of a msgpack text, array or map */
-	size_t bytes = d->tags_len + d->meta_len + strlen(KITH_CHECKED_TAGS_KEY) + (size_t)4 * HEAD_BYTES;
-	uint32_t checked = 0, tags = 0, keys = 0;
-	const struct kith_check *role = is_stored ? NULL : kith_claim_check(d);
-	struct kith_service_def def;
-	struct kith_bytes key, value;
-
-	for (const struct kith_check *c = d->checks; c < d->checks + d->check_count; c++) {
-		checked += kith_check_sets_tag(c);
-		bytes += kith_check_sets_tag(c) ? 2 * strlen(c->tag) + HEAD_BYTES : 0;
-	}
-	if (checked == 0)
-		return true;
-	if (role != NULL) {
-		bytes += strlen(kith_meta_fields[KITH_META_CLAIM].key) + strlen(role->tag) +
-			 KITH_CLAIM_TEXT_SIZE - KITH_CHECK_TAG_MAX + (size_t)2 * HEAD_BYTES;
-		keys++;
-	}
-	kith_definition_def(d, &def);
-	for (size_t at = 0; kith_text_next(def.tags, &at, &key);)
-		tags++;
-	for (size_t at = 0; def.meta.len > 0 && kith_tag_next(def.meta, &at, &key, &value);)
-		keys++;
-	return bytes <= KITH_SERVICE_WORDS_MAX && tags + checked <= PAIRS_MAX && keys < PAIRS_MAX;
-}
-
 static int read_deregister_after(struct reading *g, struct kith_value map)
 {
 	uint64_t ms = 0;
@@ -544,7 +514,7 @@ static int read_all(struct kith_value map, struct kith_definition *out, struct r
 		rc = read_sole_tag(&g, map);
 	if (rc == 0)
 		rc = read_text(&g, map, "ignored", 0, KITH_IGNORED_MAX, d.ignored);
-	if (rc == 0 && !has_room_for_checked_tags(&d, g.is_stored))
+	if (rc == 0 && !kith_roles_have_room(&d, g.is_stored))
 		rc = too_big(&g);
 	if (rc == 0)
 		kith_definition_copy(out, &d);
