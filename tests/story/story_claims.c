@@ -101,6 +101,22 @@ static void rule_3_a_former_primary_is_never_named_after_a_reboot_a_cut_or_a_fre
 	}
 }
 
+static void rule_3_a_no_expires_while_a_healthy_standby_answers_with_errors(void **)
+{
+	open_servers(UNDECLARED, B, ONLY(A), 1);
+	servers[B].is_starting = true;
+	run(3 * SETTLE_US);
+	for (uint32_t leader = B; leader >= A; leader--) {
+		servers[A + B - leader].is_starting = true;
+		run(SETTLE_US);
+		servers[leader].is_starting = false;
+		servers[leader].is_primary = true;
+		run(2 * SETTLE_US);
+		all_name(ONLY(leader));
+	}
+	close_servers();
+}
+
 static void rule_3_holds_while_the_winner_is_down(void **)
 {
 	open_servers(UNDECLARED, C, ONLY(A), 1);
@@ -309,6 +325,7 @@ int main(void)
 		cmocka_unit_test(rule_2_a_term_exceeds_all_in_sight_although_the_clock_is_behind),
 		cmocka_unit_test(
 			rule_3_a_former_primary_is_never_named_after_a_reboot_a_cut_or_a_freeze),
+		cmocka_unit_test(rule_3_a_no_expires_while_a_healthy_standby_answers_with_errors),
 		cmocka_unit_test(rule_3_holds_while_the_winner_is_down),
 		cmocka_unit_test(rule_4_a_defeat_outlives_the_record_of_the_winner),
 		cmocka_unit_test(rule_4_a_defeat_ends_with_either_no_or_by_command),

@@ -113,6 +113,20 @@ static void follow_no(struct kith_own_claim *own, const struct kith_claim_facts 
 		f->rivals != NULL && f->rivals->standing == 1 && f->rivals->working == 0;
 }
 
+/* Some standbys answer with an error, as Vault does with 429. A no from before says nothing about them. */
+static void follow_errors(struct kith_own_claim *own, const struct kith_claim_facts *f)
+{
+	const kith_us interval_us = f->check->interval_ms * KITH_MS;
+
+	if (own->erring_since != 0 && !is_recent(own->erring_since, 2 * interval_us, f->now))
+		own->follows_no = false;
+	own->has_gap |= f->answer == KITH_ANSWER_NONE;
+	if (f->answer != KITH_ANSWER_NONE || f->is_critical)
+		own->erring_since = 0;
+	else if (own->erring_since == 0)
+		own->erring_since = f->now;
+}
+
 void kith_own_claim_follow(struct kith_own_claim *own, const struct kith_claim_facts *f)
 {
 	const bool is_yes = f->answer == KITH_ANSWER_YES;
@@ -121,7 +135,7 @@ void kith_own_claim_follow(struct kith_own_claim *own, const struct kith_claim_f
 	if (own->is_holder_down)
 		own->holder_down_at = f->now;
 	own->is_holder_down = false;
-	own->has_gap |= f->answer == KITH_ANSWER_NONE;
+	follow_errors(own, f);
 	own->undecided_since = is_yes ? own->undecided_since : 0;
 	own->answer = f->answer;
 	if (f->answer == KITH_ANSWER_NO)

@@ -31,7 +31,8 @@ struct kith_own_claim {
 	bool is_granted;	      /* the record has the tag */
 	bool follows_no;	      /* the last clear answer before the present yes was a no */
 	bool has_gap;		      /* and the check gave no answer in between */
-	bool is_holder_down;	 /* while the answer is no: the only other claim's holder is down */
+	kith_us erring_since; /* while the service is not critical; 0: it is, or the check answers */
+	bool is_holder_down;  /* while the answer is no: the only other claim's holder is down */
 	kith_us holder_down_at;	 /* the last time at which that held; 0: never */
 	kith_us ended_at;	 /* of its last claim, in this process; 0: never */
 	kith_us undecided_since; /* the claim may yet prove to be a promotion; 0: it may not */
@@ -52,6 +53,7 @@ struct kith_claim_facts {
 	const struct kith_check *check;
 	enum kith_role_answer answer;
 	bool is_declared;
+	bool is_critical;		  /* the service */
 	bool may_supersede;		  /* not so an application beside root's instance */
 	const struct kith_rivals *rivals; /* NULL while the host lacks the view */
 	kith_us now;
