@@ -5,6 +5,7 @@
 #include "directory/claims.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -20,9 +21,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	text = calloc(size + 1, 1);
 	KITH_ASSERT(text != NULL);
 	kith_claim_print(claim, text, size + 1);
-	KITH_ASSERT(kith_claim_parse((struct kith_bytes){(const uint8_t *)text, size}, &again));
+	KITH_ASSERT(
+		kith_claim_parse((struct kith_bytes){(const uint8_t *)text,
+						     claim.tag.len + strlen(text + claim.tag.len)},
+				 &again));
 	KITH_ASSERT(kith_bytes_equal(again.tag, claim.tag) && again.term == claim.term &&
-		    again.flags == claim.flags);
+		    again.flags == claim.flags && again.outlived_term == claim.outlived_term);
 	free(text);
 	return 0;
 }

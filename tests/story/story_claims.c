@@ -225,6 +225,24 @@ static void rule_5_holds_if_the_failure_is_seen_late(void **)
 	}
 }
 
+static void rule_5_a_failure_after_the_promotion_does_not_count(void **)
+{
+	FOR_SEEDS(seed)
+	{
+		open_servers(UNDECLARED, C, ONLY(A), seed);
+		servers[B].is_primary = true;
+		while (!kith_own_claim_lasts(claim_of(B)))
+			step();
+		run(2 * S);
+		servers[A].is_down = true;
+		run(SETTLE_US);
+		servers[A].is_down = false;
+		run(SETTLE_US);
+		all_name(ONLY(A) | ONLY(B));
+		close_servers();
+	}
+}
+
 static void rule_6_every_promotion_counts(void **)
 {
 	FOR_SEEDS(seed)
@@ -333,6 +351,7 @@ int main(void)
 		cmocka_unit_test(rule_5_a_promotion_beside_a_working_holder_may_be_a_second_shard),
 		cmocka_unit_test(rule_5_a_promotion_among_several_claims_supersedes_none),
 		cmocka_unit_test(rule_5_holds_if_the_failure_is_seen_late),
+		cmocka_unit_test(rule_5_a_failure_after_the_promotion_does_not_count),
 		cmocka_unit_test(rule_6_every_promotion_counts),
 		cmocka_unit_test(rule_6_a_server_that_starts_with_the_role_yields),
 		cmocka_unit_test(rule_6_a_quick_regain_only_shares_the_role),

@@ -26,6 +26,7 @@ static void take_term(struct kith_own_claim *own, const struct kith_claim_facts 
 	own->is_promotion = is_promotion && f->may_supersede;
 	own->is_superseded = own->has_ended = false;
 	own->undecided_since = 0;
+	own->outlived_term = own->newcomer_term = 0;
 }
 
 static void lose(struct kith_own_claim *own, struct kith_claim_ref successor)
@@ -79,7 +80,8 @@ static void decide_late(struct kith_own_claim *own, const struct kith_claim_fact
 {
 	const kith_us check_us = ((kith_us)f->check->interval_ms + f->check->timeout_ms) * KITH_MS;
 
-	if (!is_recent(own->undecided_since, kith_us_max(check_us, DETECTION_US) + KITH_SECOND,
+	if ((f->rivals->has_outlived && !f->is_declared) ||
+	    !is_recent(own->undecided_since, kith_us_max(check_us, DETECTION_US) + KITH_SECOND,
 		       f->now))
 		own->undecided_since = 0;
 	else if (is_vacant(f))
@@ -98,8 +100,14 @@ static void follow_rivals(struct kith_own_claim *own, const struct kith_claim_fa
 		own->is_superseded = false;
 		own->has_ended = own->term == 0; /* it has only yielded, and may now begin anew */
 	}
-	if (!own->has_ended && f->answer == KITH_ANSWER_YES)
-		decide_late(own, f);
+	if (own->has_ended || f->answer != KITH_ANSWER_YES)
+		return;
+	decide_late(own, f);
+	if (!f->is_declared && f->rivals->standing == 1 && f->rivals->holder.term > own->term &&
+	    f->rivals->holder.term > own->newcomer_term) {
+		own->newcomer_term = f->rivals->holder.term;
+		own->newcomer_since = f->now;
+	}
 }
 
 static void follow_no(struct kith_own_claim *own, const struct kith_claim_facts *f)

@@ -8,7 +8,9 @@
 
 #include "query/services/check.h"
 
-enum { KITH_CLAIM_TEXT_SIZE = KITH_CHECK_TAG_MAX + sizeof(" 9007199254740991psy") };
+enum {
+	KITH_CLAIM_TEXT_SIZE = KITH_CHECK_TAG_MAX + sizeof(" 9007199254740991psy 9007199254740991")
+};
 
 enum kith_role_answer : uint8_t { KITH_ANSWER_NONE, KITH_ANSWER_NO, KITH_ANSWER_YES };
 
@@ -24,6 +26,7 @@ struct kith_own_claim {
 	/* These are published and stored. */
 	char tag[KITH_CHECK_TAG_MAX + 1]; /* empty before the first claim */
 	uint64_t term;			  /* 0: it has yielded */
+	uint64_t outlived_term;		  /* see struct kith_role_claim */
 	bool is_promotion, is_superseded, has_ended;
 	struct kith_claim_ref successor; /* of a superseded claim; it is not published */
 
@@ -36,7 +39,9 @@ struct kith_own_claim {
 	kith_us holder_down_at;	 /* the last time at which that held; 0: never */
 	kith_us ended_at;	 /* of its last claim, in this process; 0: never */
 	kith_us undecided_since; /* the claim may yet prove to be a promotion; 0: it may not */
-	uint64_t seen_index;	 /* of its service in the directory */
+	uint64_t newcomer_term;	 /* of the only other claim, if that is newer */
+	kith_us newcomer_since;
+	uint64_t seen_index; /* of its service in the directory */
 };
 
 /* The other instances of the service, as far as they concern the role. */
@@ -46,7 +51,8 @@ struct kith_rivals {
 	uint64_t highest_term;
 	struct kith_claim_ref holder;	 /* the newest working claim */
 	struct kith_claim_ref promotion; /* the newest one that supersedes the own claim */
-	bool has_successor_ended;	 /* the own claim's successor has answered no */
+	bool has_outlived;	  /* one of them has passed its check after the own claim began */
+	bool has_successor_ended; /* the own claim's successor has answered no */
 };
 
 struct kith_claim_facts {
