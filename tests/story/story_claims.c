@@ -165,6 +165,20 @@ static void rule_4_a_defeat_ends_with_either_no_or_by_command(void **)
 	}
 }
 
+static void rule_4_the_no_of_a_winner_counts_after_it_has_lost_its_claim(void **)
+{
+	open_servers(UNDECLARED, B, ONLY(A), 1);
+	fail_over();
+	return_stale();
+	power_off(B);
+	wipe_disk(&servers[B]);
+	servers[B].is_primary = false;
+	boot(B);
+	run(SETTLE_US);
+	all_name(ONLY(A));
+	close_servers();
+}
+
 static void rule_5_other_tags_have_no_claims(void **)
 {
 	open_servers((struct role){"standby", false}, B, ONLY(A), 1);
@@ -347,6 +361,7 @@ int main(void)
 		cmocka_unit_test(rule_3_holds_while_the_winner_is_down),
 		cmocka_unit_test(rule_4_a_defeat_outlives_the_record_of_the_winner),
 		cmocka_unit_test(rule_4_a_defeat_ends_with_either_no_or_by_command),
+		cmocka_unit_test(rule_4_the_no_of_a_winner_counts_after_it_has_lost_its_claim),
 		cmocka_unit_test(rule_5_other_tags_have_no_claims),
 		cmocka_unit_test(rule_5_a_promotion_beside_a_working_holder_may_be_a_second_shard),
 		cmocka_unit_test(rule_5_a_promotion_among_several_claims_supersedes_none),

@@ -24,7 +24,7 @@ static void take_term(struct kith_own_claim *own, const struct kith_claim_facts 
 
 	own->term = term < KITH_TERM_MAX ? term : KITH_TERM_MAX;
 	own->is_promotion = is_promotion && f->may_supersede;
-	own->is_superseded = own->has_ended = false;
+	own->is_superseded = own->has_ended = own->is_unused = false;
 	own->undecided_since = 0;
 	own->outlived_term = own->newcomer_term = 0;
 }
@@ -114,6 +114,12 @@ static void follow_no(struct kith_own_claim *own, const struct kith_claim_facts 
 {
 	if (kith_own_claim_lasts(own) && own->term != 0)
 		own->ended_at = f->now;
+	/* This instance may be the winner, and have lost its claim with its registration. */
+	if (own->term == 0 && f->rivals != NULL && f->rivals->has_defeated) {
+		memcpy(own->tag, f->check->tag, sizeof(own->tag));
+		take_term(own, f, false);
+		own->is_unused = true;
+	}
 	own->has_ended = own->tag[0] != '\0';
 	own->is_promotion = own->is_superseded = own->has_gap = false;
 	own->follows_no = true;

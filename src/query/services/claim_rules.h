@@ -27,7 +27,7 @@ struct kith_own_claim {
 	char tag[KITH_CHECK_TAG_MAX + 1]; /* empty before the first claim */
 	uint64_t term;			  /* 0: it has yielded */
 	uint64_t outlived_term;		  /* see struct kith_role_claim */
-	bool is_promotion, is_superseded, has_ended;
+	bool is_promotion, is_superseded, has_ended, is_unused;
 	struct kith_claim_ref successor; /* of a superseded claim; it is not published */
 
 	enum kith_role_answer answer; /* the last one */
@@ -51,6 +51,7 @@ struct kith_rivals {
 	uint64_t highest_term;
 	struct kith_claim_ref holder;	 /* the newest working claim */
 	struct kith_claim_ref promotion; /* the newest one that supersedes the own claim */
+	bool has_defeated;		 /* one has published its defeat */
 	bool has_outlived;	  /* one of them has passed its check after the own claim began */
 	bool has_successor_ended; /* the own claim's successor has answered no */
 };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/state/decisions.h"
 #include "base/text.h"
+#include "directory/claims.h"
 #include "directory/grade.h"
 #include "directory/review.h"
 #include "query/state/changes.h"
@@ -119,7 +120,8 @@ static void on_changed(void *ctx, const struct kith_offer *o, bool follows_statu
 
 static void on_role_changed(void *ctx, const struct kith_offer *o)
 {
-	wake_watchers(ctx, o, tripped_word(o));
+	if (!kith_offer_has_succeeded(o)) /* otherwise its record has had an event */
+		wake_watchers(ctx, o, tripped_word(o));
 	kith_roles_report(ctx, o);
 }
 

@@ -37,7 +37,7 @@ static bool read_names(const struct kith_directory *d, const struct kith_offer *
 		snprintf(n->other, sizeof(n->other), "%.*s on %s", (int)other->service.id.len,
 			 (const char *)other->service.id.p, other->service.node);
 	else
-		snprintf(n->other, sizeof(n->other), "an instance that is not listed now");
+		snprintf(n->other, sizeof(n->other), "another instance");
 	return true;
 }
 
@@ -56,7 +56,9 @@ void kith_roles_report(struct kith_app *s, const struct kith_offer *o)
 	} else if (!kith_offer_has_succeeded(o)) {
 		snprintf(reason, sizeof(reason), "it has the role %s again", n.tag);
 	} else if ((n.claim.flags & KITH_CLAIM_PROMOTION) != 0) {
-		snprintf(reason, sizeof(reason), "it takes the role %s from %s", n.tag, n.other);
+		snprintf(reason, sizeof(reason), "it takes the role %s%s%s", n.tag,
+			 o->route.counterpart != 0 ? " from " : "",
+			 o->route.counterpart != 0 ? n.other : "");
 	} else { /* the two may be shards */
 		snprintf(reason, sizeof(reason), "it alone has the role %s, which %s has given up",
 			 n.tag, n.other);
@@ -75,7 +77,8 @@ static void report_stale(struct kith_condition *s, const struct kith_offer *o,
 	char hint[TEXT_BYTES + KITH_SHELL_WORD_MAX], operand[KITH_SHELL_WORD_MAX];
 
 	snprintf(hint, sizeof(hint),
-		 "make it a replica; or, if its successor is gone for good, run on %s: kith "
+		 "make it a replica; or, if its successor has lost the role for good, run on %s: "
+		 "kith "
 		 "promote%s",
 		 o->service.node, kith_shell_operand(n->id, operand));
 	kith_problem(s, KITH_PROBLEM(ROLE_SUPERSEDED, .member = o->service.node, .hint = hint),

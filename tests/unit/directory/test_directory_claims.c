@@ -55,6 +55,9 @@ static bool has_problem(const char *text)
 static void a_promotion_takes_only_the_tag_from_older_claims(void **)
 {
 	claim(1, "primary 5y", false);
+	web[3].meta =
+		bytes("\x81\xaakith-claim\xaaprimary 6n"); /* another shard's former primary */
+	web[3].tags = bytes("\x91\xa2v2");
 	claim(2, "primary 0n", false);
 	claim(2, "primary 7py", false);
 	assert_string_equal(roles, "n2 promoted: it takes the role primary from web on n1\n"
