@@ -126,6 +126,18 @@ def an_undeclared_switchover_names_the_former_holder(d):
     configure(d)
 
 
+def an_override_keeps_a_server_out_of_the_role(d):
+    two_servers(d, "sole-tag = primary")
+    d.kith("override", "two", "--untag", "primary")
+    (d.home / "role").write_text("one two")
+    until(lambda: "primary: no" not in d.kith("check", "two"))
+    names_primary(d, "one")
+    d.kith("override", "two", "--reset")
+    until(lambda: "primary: superseded" in d.kith("check", "two"))
+    names_primary(d, "one")
+    configure(d)
+
+
 def a_sole_tag_needs_its_check(d):
     assert "--sole-tag" in (said := d.kith("register", "db", "--sole-tag", "rw", code=2)), said
     assert "role check" in d.kith("register", "db", "--meta", "kith-sole-tag=rw", code=2)
@@ -189,7 +201,8 @@ def main():
         d = Daemon(home)
         run_cases([a_command_decides_a_tag, bad_settings_are_refused_without_their_value,
                    a_stale_primary_is_reported_and_can_be_promoted,
-                   an_undeclared_switchover_names_the_former_holder, a_sole_tag_needs_its_check,
+                   an_undeclared_switchover_names_the_former_holder,
+                   an_override_keeps_a_server_out_of_the_role, a_sole_tag_needs_its_check,
                    the_history_names_what_changed, a_url_decides_a_tag], d)
         d.end()
     finish()

@@ -42,7 +42,8 @@ static void refuse(struct kith_request *r, const char *id, int rc)
 		hint = "give it a role check, and name that tag in sole-tag";
 		break;
 	case KITH_ESTATE:
-		snprintf(message, sizeof(message), "the role check of %s does not pass", id);
+		snprintf(message, sizeof(message),
+			 "the role check of %s does not pass, or an override removes its tag", id);
 		hint = "kith promotes no server: do that first, and see the result in kith check";
 		break;
 	case KITH_EREFUSED:
