@@ -140,7 +140,12 @@ def an_override_keeps_a_server_out_of_the_role(d):
 
 def a_sole_tag_needs_its_check(d):
     assert "--sole-tag" in (said := d.kith("register", "db", "--sole-tag", "rw", code=2)), said
-    assert "role check" in d.kith("register", "db", "--meta", "kith-sole-tag=rw", code=2)
+    d.json("/kith/v1/services/rw", {"name": "rw", "sole_tag": "rw", "checks": [
+        {"kind": "tcp", "target": "1", "tag": "rw", "interval_ms": 100}]}, "PUT")
+    until(lambda: "gives neither yes nor no" in d.ask("/kith/v1/status"))
+    copy = {"Name": "rw", "Meta": d.json("/v1/agent/service/rw")["Meta"]}
+    d.ask("/v1/agent/service/register", method="PUT", body=json.dumps(copy).encode())
+    d.kith("deregister", "rw")
     d.register("plain")
     assert "has no role with one holder" in d.kith("promote", "plain", code=6)
     assert "no service with the id" in d.kith("promote", "unknown", code=1)

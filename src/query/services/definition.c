@@ -426,26 +426,21 @@ static int read_warm_up(struct reading *g, struct kith_value map)
 	return 0;
 }
 
-/* Clients without the argument give the meta pair themselves. A stored service may have lost the check. */
+/* The meta pair alone needs no check, because a client of Consul registers a service again without its
+ * checks. */
 static int read_sole_tag(struct reading *g, struct kith_value map)
 {
 	char tag[KITH_CHECK_TAG_MAX + 1] = "";
 	const int rc = read_text(g, map, "sole_tag", 1, KITH_CHECK_TAG_MAX, tag);
-	struct kith_service_def def;
 
-	if (rc != 0)
+	if (rc != 0 || tag[0] == '\0')
 		return rc;
-	if (tag[0] != '\0' && !kith_meta_put(g->d, kith_meta_fields[KITH_META_SOLE_TAG].key, tag))
+	if (!kith_meta_put(g->d, kith_meta_fields[KITH_META_SOLE_TAG].key, tag))
 		return too_big(g);
-	kith_definition_def(g->d, &def);
-	if (g->is_stored || kith_meta_get(def.meta, KITH_META_SOLE_TAG).len == 0 ||
-	    kith_claim_check(g->d) != NULL)
-		return 0;
-	if (kith_meta_has_mark(def.meta, KITH_META_EXTERNAL))
-		return object(g, tag[0] != '\0' ? "sole_tag" : "meta",
-			      "cannot give an external service a sole tag; remove that tag");
-	return tag[0] != '\0' ? object(g, "sole_tag", "must name the tag of a role check; add that check")
-			      : object(g, "meta", "must give kith-sole-tag the tag of a role check");
+	if (kith_claim_check(g->d) == NULL)
+		return object(g, "sole_tag",
+			      "must name the tag of a role check, and cannot apply to an external service");
+	return 0;
 }
 
 /* --- the whole ------------------------------------------------------------------------------- */
