@@ -51,6 +51,7 @@ struct kith_rivals {
 	uint64_t highest_term;
 	struct kith_claim_ref holder;	 /* the newest working claim */
 	struct kith_claim_ref promotion; /* the newest one that supersedes the own claim */
+	bool has_promoted;		 /* one is a promotion, of any term */
 	bool has_defeated;		 /* one has published its defeat */
 	bool has_outlived;	  /* one of them has passed its check after the own claim began */
 	bool has_successor_ended; /* the own claim's successor has answered no */
