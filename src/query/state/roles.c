@@ -74,6 +74,7 @@ void kith_roles_report(struct kith_app *s, const struct kith_offer *o)
 static void report_stale(struct kith_condition *s, const struct kith_offer *o,
 			 const struct names *n)
 {
+	const struct kith_offer *successor = kith_claim_counterpart(s->app->host.directory, o);
 	char hint[TEXT_BYTES + KITH_SHELL_WORD_MAX], operand[KITH_SHELL_WORD_MAX];
 
 	snprintf(hint, sizeof(hint),
@@ -82,8 +83,11 @@ static void report_stale(struct kith_condition *s, const struct kith_offer *o,
 		 "promote%s",
 		 o->service.node, kith_shell_operand(n->id, operand));
 	kith_problem(s, KITH_PROBLEM(ROLE_SUPERSEDED, .member = o->service.node, .hint = hint),
-		     "%s on %s still runs as %s, but %s has superseded it", n->id, o->service.node,
-		     n->tag, n->other);
+		     "%s on %s still runs as %s, but %s has superseded it%s", n->id,
+		     o->service.node, n->tag, n->other,
+		     successor != NULL && kith_offer_runs_role(successor)
+			     ? ""
+			     : ", and is not known to run as that now");
 }
 
 static void report_shared(struct kith_condition *s, const struct kith_offer *o,

@@ -67,6 +67,9 @@ static void a_promotion_takes_only_the_tag_from_older_claims(void **)
 	assert_true(
 		has_problem("web on n1 still runs as primary, but web on n2 has superseded it"));
 	assert_true(has_problem("run on n1: kith promote web"));
+	assert_false(has_problem("not known to run"));
+	claim(2, "primary 7p", false);
+	assert_true(has_problem("not known to run"));
 	claim(1, "primary 5s", false);
 	assert_string_equal(roles, "");
 	assert_false(has_problem("role_superseded"));
