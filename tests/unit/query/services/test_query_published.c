@@ -87,6 +87,21 @@ static void the_size_is_checked_with_all_tags(void **state)
 	assert_null(role());
 }
 
+static void only_a_new_definition_needs_room_for_its_claim(void **)
+{
+	enum { PAD_BYTES = KITH_SERVICE_WORDS_MAX - 80 };
+	static struct kith_definition d;
+	struct parsed p;
+
+	must_register(padded(PAD_BYTES, ",'checks':[{'kind':'tcp','target':'1','tag':'standby'}]"));
+	assert_int_equal(try_register(padded(PAD_BYTES, ",'checks':[" PRIMARY "]")), KITH_ETOOBIG);
+	assert_int_equal(
+		kith_definition_read_stored(parse(&p, padded(PAD_BYTES, ",'checks':[" PRIMARY "]")),
+					    &d, why, sizeof(why)),
+		0);
+	parsed_free(&p);
+}
+
 static void a_tag_without_room_holds_nothing_back(void **state)
 {
 	(void)state;
@@ -140,6 +155,7 @@ int main(void)
 		TEST(a_tag_outlives_only_a_short_restart),
 		TEST(a_role_states_its_interval_and_five_seconds_as_its_grace),
 		TEST(the_size_is_checked_with_all_tags),
+		TEST(only_a_new_definition_needs_room_for_its_claim),
 		TEST(a_tag_without_room_holds_nothing_back),
 		TEST(bad_tag_checks_are_refused),
 	};
