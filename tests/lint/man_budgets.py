@@ -36,7 +36,7 @@ BUDGETS_WORDS = {
     "kith-networks.7": 2220,
     "kith-operations.7": 2370,
     "kith-peers.7": 710,
-    "kith-protocol.7": 9240,
+    "kith-protocol.7": 9255,
     "kith-quickstart.7": 600,
     "kith-recovery.7": 900,
     "kith-scenario.5": 690,

@@ -18,10 +18,11 @@ static void the_tag_follows_each_result_and_the_health_none(void **state)
 	for (int i = 0; i < 2 * KITH_CHECKS_BETTER;
 	     i++) { /* more often than a health may recover */
 		run_check(KITH_SERVICE_PASSING);
-		assert_int_equal(node->put_count, 1);
+		assert_int_equal(node->put_count,
+				 2); /* for the claim, and the same for the result */
 		assert_string_equal(words(), "v2 primary " ROLES);
 		run_check(i % 2 == 0 ? KITH_SERVICE_WARNING : KITH_SERVICE_CRITICAL);
-		assert_int_equal(node->put_count, 1);
+		assert_int_equal(node->put_count, 2);
 		assert_string_equal(words(), "v2 " ROLES);
 		assert_int_equal(record()->def.health, KITH_SERVICE_PASSING);
 		assert_null(record()->def.note);
