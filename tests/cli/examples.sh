@@ -64,6 +64,10 @@ fi
 for verb in wait services pick check override drain undrain deregister; do
 	example $verb
 done
+printf '[checks]\nexec = yes\n[service.redis]\ncheck.tag.primary = true\n' >none.conf
+kith -q reload
+check "redis has its role" kith wait 'service redis==1 where tag=primary'
+example promote
 example leave "--socket $tmp/db-1.sock"
 until_true sees web-1 left db-1
 example forget

@@ -370,6 +370,7 @@ static bool get_sample(const void *ctx, enum kith_field_id id, size_t i, struct 
 		[KITH_FIELD_ADDRESS] = {"10.0.0.1", 0},
 		[KITH_FIELD_CHECK_TCP] = {"db:1", 0},
 		[KITH_FIELD_CHECK_HTTP] = {"http://db/", 0},
+		[KITH_FIELD_CHECK_TAG] = {"PUT=http://db/", 0}, /* for the sample of sole-tag */
 		[KITH_FIELD_CHECK_FAILURES] = {"", 9},
 	};
 

@@ -151,7 +151,8 @@ static void the_size_is_checked_with_the_tags_to_come(void **state)
 	static const char change[] = "{'meta':{'ticket':'0123456789012345678901234567890123456'}}";
 
 	(void)state;
-	must_register(padded(KITH_SERVICE_WORDS_MAX - 70, ",'checks':[" PRIMARY "]"));
+	must_register(padded(KITH_SERVICE_WORDS_MAX - 70,
+			     ",'checks':[{'kind':'tcp','target':'1','tag':'standby'}]"));
 	assert_int_equal(try_override(change), KITH_ETOOBIG);
 	assert_null(kith_overrides_at(offers, 0));
 }

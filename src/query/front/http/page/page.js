@@ -425,7 +425,7 @@ async function drawInstances(ul, name) {
 	list(ul, rows, s => s.node_id + s.id, () => make("li"), (li, s) => {
 		const word = s.stale ? "stale" : cause(s);
 		const where = joined([`${s.node} ${s.addrs[0] || ""}${s.port ? ":" + s.port : ""} ${word}`
-			+ (word === "drained" ? until(s) : ""), s.note, s.superseded && `superseded as ${s.superseded}`,
+			+ (word === "drained" ? until(s) : ""), s.note, s.superseded && "superseded",
 			s.weight_overridden ? `weight ${s.weight} (overridden)` : s.overridden && "overridden"], ", ");
 		put(li, where, shape(word), where);
 	});
@@ -490,7 +490,7 @@ async function drawLines() {
 		.reduce((all, found) => all + Number(found[1]), 0);
 	const sums = Object.values(LINES).map(([what, each]) => [sum(what), sum(each)]);
 	if (samples.length > 0 && sums.some(([what], i) => what < samples.at(-1).sums[i][0]))
-		samples.length = 0; /* kithd was started anew, and counts from 0 */
+		samples.length = 0; /* kithd has restarted, and counts from 0 */
 	samples.push({at: now, sums});
 	if (samples.length > SAMPLES)
 		samples.shift();
