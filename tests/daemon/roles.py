@@ -111,6 +111,7 @@ def a_stale_primary_is_reported_and_can_be_promoted(d):
     d.kill_and_restart()
     names_primary(d, "one")
     (d.home / "role").write_text("one")
+    until(lambda: "primary: no" in d.kith("check", "two"))
     until(lambda: "role_" not in d.ask("/kith/v1/status"))
     assert "does not pass" in d.kith("promote", "two", code=6)
     (d.home / "role").unlink()
