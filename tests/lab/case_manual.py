@@ -106,6 +106,10 @@ BEFORE = {
                           ("b", "until : </dev/tcp/127.0.0.1/22; do sleep 0.1; done")],
     "kith services ssh": [("a", "kith wait 'service ssh>=1'")],
     "kith dns web.service$": [("a", "kith wait 'service web>=1'")],
+    "kith promote redis": [
+        ("web-1", "printf '[service.redis]\\ncheck.tag.primary = true\\n'"
+                  " >>/etc/kith/kith.conf && kith reload"),
+        ("web-1", "kith wait 'service redis>=1 where tag=primary'")],
     "kith query kernel": until("kith query kernel"),
 }
 # Commands that a page shows for web-1, and tells the reader to repeat for these hosts.

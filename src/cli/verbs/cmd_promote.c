@@ -36,7 +36,7 @@ const struct kith_verb kith_verb_promote = {
 	.help = "A former primary stays without its tag after another instance was promoted, even\n"
 		"while that successor is down. If the successor is gone for good, this command\n"
 		"makes the local instance ID the newest holder. Writes that only the successor\n"
-		"has are then lost. The role check must pass, because kith changes no server.",
+		"has are then lost. The role check must pass, because no server is changed.",
 	.example = "redis",
 	.operands_min = 1,
 	.operands_max = 1,

@@ -44,7 +44,7 @@ static void refuse(struct kith_request *r, const char *id, int rc)
 	case KITH_ESTATE:
 		snprintf(message, sizeof(message),
 			 "the role check of %s does not pass, or an override removes its tag", id);
-		hint = "kith promotes no server: do that first, and see the result in kith check";
+		hint = "promote the server itself first, and see the result in kith check";
 		break;
 	case KITH_EREFUSED:
 		snprintf(message, sizeof(message), "this host does not know the other claims yet");

@@ -137,7 +137,7 @@ static void each_length_of_the_list_of_tags_is_encoded(void **)
 		unsigned kept = 0;
 
 		for (unsigned i = 0; i < count; i++)
-			memcpy(tags + 3 + 2 * i, i == count / 2 ? "\xa1X" : "\xa1y", 2);
+			memcpy(tags + 3 + 2 * i, (uint8_t[]){0xa1, i == count / 2 ? 'X' : 'y'}, 2);
 		left = kith_tags_without((struct kith_bytes){tags, 3 + 2 * count}, bytes("x"),
 					 room);
 		for (size_t at = 0; kith_text_next(left, &at, &tag); kept++)
