@@ -227,6 +227,32 @@ static void picks_outlast_a_cut_however_rare_they_are(void **state)
 	}
 }
 
+static void a_pick_omits_the_tag_of_a_superseded_instance(void **)
+{
+	static const char *const claims[] = {"\x81\xaakith-claim\xaaprimary 5y",
+					     "\x81\xaakith-claim\xabprimary 7py"};
+	struct kith_service picked[2];
+
+	rpc_world_init_small(&w, NULL, NULL, 16);
+	agent.node = w.node;
+	agent.picks = kith_pick_cache_new();
+	for (uint16_t i = 0; i < 2; i++) {
+		const struct kith_member *m =
+			fake_node_add(w.node, i == 0 ? "old" : "new", KITH_STATUS_ALIVE, 0);
+		struct kith_service *s = fake_node_offer(w.node, m, "web", 80 + i);
+
+		s->tags = kith_bytes_of("\x92\xa2v2\xa7primary");
+		s->meta = kith_bytes_of(claims[i]);
+	}
+	assert_int_equal(kith_agent_pick(&agent, "web", "k", 1, picked, 2), 2);
+	for (int i = 0; i < 2; i++)
+		assert_true(kith_bytes_are(picked[i].tags, picked[i].port == 80
+								   ? "\x91\xa2v2"
+								   : "\x92\xa2v2\xa7primary"));
+	kith_pick_cache_free(&agent.picks);
+	rpc_world_fini(&w);
+}
+
 static void bad_arguments_are_refused(void **state)
 {
 	struct kith_service s[17];
@@ -246,6 +272,7 @@ int main(void)
 		cmocka_unit_test(workers_without_a_path_keep_their_keys),
 		cmocka_unit_test(keys_keep_their_owners),
 		cmocka_unit_test(picks_outlast_a_cut_however_rare_they_are),
+		cmocka_unit_test(a_pick_omits_the_tag_of_a_superseded_instance),
 		cmocka_unit_test(bad_arguments_are_refused),
 	};
 
