@@ -98,7 +98,7 @@ static void follow_rivals(struct kith_own_claim *own, const struct kith_claim_fa
 	}
 	if (own->is_superseded && f->rivals->has_successor_ended) {
 		own->is_superseded = false;
-		own->has_ended = own->term == 0; /* it has only yielded, and may now begin anew */
+		own->has_ended = own->term == 0; /* a claim that has yielded may begin anew */
 	}
 	if (own->has_ended || f->answer != KITH_ANSWER_YES)
 		return;
