@@ -11,8 +11,8 @@
 
 /* Rows of a verb's flags, each followed by a comma. */
 #define KITH_DEFINE_FLAGS KITH_FIELDS(KITH_DEFINE_FLAG)
-#define KITH_DEFINE_FLAG(id, arg, type, least, greatest, setting, most, preset, use, flag, value, \
-			 kinds, help) \
+#define KITH_DEFINE_FLAG(id, arg, type, least, greatest, setting, most, preset, label, use, flag, \
+			 value, kinds, help) \
 	KITH_DEFINE_##use(flag, value, help)
 #define KITH_DEFINE_SHARED(flag, value, help) {flag, 0, value, help},
 #define KITH_DEFINE_OWN(flag, value, help)

@@ -35,7 +35,8 @@ const struct kith_option kith_options[KITH_OPTION_COUNT] = {
 static_assert((int)KITH_FIELD_VALUES_MAX <= (int)KITH_OPTION_VALUES_MAX, "a setting holds all values");
 
 const struct kith_option kith_service_options[KITH_FIELD_COUNT] = {
-#define X(id, arg, type, least_, greatest_, setting, most_, preset_, use, flag, value, kinds, help_) \
+#define X(id, arg, type, least_, greatest_, setting, most_, preset_, label, use, flag, value, kinds, \
+	  help_) \
 	{.section = "service", .key = setting, OF_##type, .most = most_, .preset = preset_, \
 	 .least = least_, .greatest = greatest_, .reload = true, .help = help_},
 	KITH_FIELDS(X)
@@ -250,8 +251,9 @@ static const char *judge_addr(const struct kith_option *o, const char *text)
 	/* An IPv6 link-local address is ambiguous without an interface, and gossip must be routable. */
 	is_host = is_valid && (is_usable_without_port(a) || (kith_addr_is_link_local4(&a) && !is_gossip));
 	if (o->type == KITH_TYPE_SERVER)
-		return is_host && a.port != 0 ? NULL
-					      : "not the address of a server (use 10.0.0.2 or [fd00::2]:53)";
+		return (is_host && a.port != 0) || strcasecmp(text, KITH_FORWARD_SYSTEM) == 0
+			       ? NULL
+			       : "not the address of a server (use 10.0.0.2, [fd00::2]:53 or system)";
 	if (is_host || (is_valid && kith_addr_is_unspecified(&a)))
 		return NULL;
 	if (is_gossip)

@@ -3,8 +3,12 @@
 #include "base/ascii.h"
 
 /* clang-format off */
-#define ROW(place, name, arg, type, least, greatest, setting, most, preset, use, flag, value, kinds, help) \
-	[KITH_FIELD_##name] = {place, KITH_VALUE_##type, least, greatest, arg, setting, flag, kinds},
+#define ROW(place, name, arg, type, least, greatest, setting, most, preset, label, use, flag, value, kinds, \
+	    help) \
+	[KITH_FIELD_##name] = {place, KITH_VALUE_##type, least, greatest, arg, setting, flag, kinds, \
+			       IS_##label},
+#define IS_LABEL true
+#define IS_NO_LABEL false
 #define SERVICE_ROW(...) ROW(KITH_PLACE_SERVICE, __VA_ARGS__)
 #define KIND_ROW(...) ROW(KITH_PLACE_KIND, __VA_ARGS__)
 #define CHECK_ROW(...) ROW(KITH_PLACE_CHECK, __VA_ARGS__)
@@ -150,16 +154,17 @@ static void write_check(struct kith_writer *w, struct kith_field_source source,
 	kith_write_end(w);
 }
 
-void kith_fields_write(struct kith_writer *w, struct kith_field_source source)
+void kith_fields_write_service(struct kith_writer *w, struct kith_field_source source)
 {
-	struct kith_field_value target;
-
 	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
 		if (kith_fields[id].place == KITH_PLACE_SERVICE)
 			write_field(w, source, id);
-	if (!kith_fields_have_check(source))
-		return;
-	kith_write_key_array(w, "checks");
+}
+
+void kith_fields_write_checks(struct kith_writer *w, struct kith_field_source source)
+{
+	struct kith_field_value target;
+
 	/* Further checks of a kind go last, so that the first ones keep their default ids. */
 	for (size_t i = 0; i < KITH_CHECKS_MAX; i++)
 		for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT; id++)
@@ -168,6 +173,15 @@ void kith_fields_write(struct kith_writer *w, struct kith_field_source source)
 				write_check(w, source, id, target);
 	for (size_t i = 0; source.get(source.ctx, KITH_FIELD_CHECK_TAG, i, &target); i++)
 		write_check(w, source, KITH_FIELD_CHECK_TAG, target);
+}
+
+void kith_fields_write(struct kith_writer *w, struct kith_field_source source)
+{
+	kith_fields_write_service(w, source);
+	if (!kith_fields_have_check(source))
+		return;
+	kith_write_key_array(w, "checks");
+	kith_fields_write_checks(w, source);
 	kith_write_end(w);
 }
 

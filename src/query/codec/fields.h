@@ -10,6 +10,8 @@
  *	least, greatest        of a number, of microseconds, or of a text's length
  *	setting, most, preset  "": none. A final dot starts a key that the user completes.
  *	                       `most` counts its values.
+ *	label                  LABEL: a container's owner may set it, so it must not run a command
+ *	                       or name another machine; else NO_LABEL
  *	use, flag, value       SHARED by both verbs, OWN: `kith register` declares it, or NONE
  *	kinds                  the kinds of check that take it; "": all
  *	help
@@ -28,86 +30,89 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 /* clang-format off */
 #define KITH_SERVICE_FIELDS(X) \
 	X(ID, "id", TEXT, 1, KITH_SERVICE_ID_MAX, "id", 1, "", \
-	  SHARED, "id", "ID", "", "instance id, unique on this host (default: the name)") \
+	  NO_LABEL, SHARED, "id", "ID", "", "instance id, unique on this host (default: the name)") \
 	X(PORT, "port", NUMBER, 1, UINT16_MAX, "port", 1, "", \
-	  OWN, "port", "N", "", "the service's port") \
+	  LABEL, OWN, "port", "N", "", "the service's port") \
 	X(PORT_OF, "ports", PORTS, 1, UINT16_MAX, "port.", KITH_SERVICE_PORTS_MAX, "", \
-	  OWN, "port", "NAME=N", "", "an additional named port") \
+	  LABEL, OWN, "port", "NAME=N", "", "an additional named port") \
 	X(ADDRESS, "addrs", HOSTS, 0, 0, "address", KITH_SERVICE_ADDRS_MAX, "", \
-	  SHARED, "addr", "ADDR", "", "service address; repeatable (default: the host's)") \
+	  NO_LABEL, SHARED, "addr", "ADDR", "", "service address; repeatable (default: the host's)") \
 	X(TAG, "tags", TEXTS, 1, KITH_FIELD_TEXT_MAX, "tag", KITH_FIELD_VALUES_MAX, "", \
-	  SHARED, "tag", "TAG", "", "tag to select it by; repeatable") \
+	  LABEL, SHARED, "tag", "TAG", "", "tag to select it by; repeatable") \
 	X(META, "meta", PAIRS, 0, KITH_FIELD_TEXT_MAX, "meta.", KITH_FIELD_VALUES_MAX, "", \
-	  SHARED, "meta", "KEY=VALUE", "", "metadata; repeatable") \
+	  LABEL, SHARED, "meta", "KEY=VALUE", "", "metadata; repeatable") \
 	X(WEIGHT, "weight", NUMBER, 0, UINT16_MAX, "weight", 1, "1", \
-	  SHARED, "weight", "N", "", "relative share of the traffic (default 1)") \
+	  LABEL, SHARED, "weight", "N", "", "relative share of the traffic (default 1)") \
 	X(WARNING_WEIGHT, "warning_weight", NUMBER, 0, UINT16_MAX, "warning-weight", 1, "", \
-	  SHARED, "warning-weight", "N", "", "the weight during a warning (default: the same)") \
+	  LABEL, SHARED, "warning-weight", "N", "", "the weight during a warning (default: the same)") \
 	X(WARM_UP, "warm_up_ms", DURATION, 0, 86400 * KITH_SECOND, "warm-up", 1, "", \
-	  SHARED, "warm-up", "DUR", "", "raise the share to the weight over this time") \
+	  LABEL, SHARED, "warm-up", "DUR", "", "raise the share to the weight over this time") \
 	X(SOLE_TAG, "sole_tag", TEXT, 1, KITH_FIELD_TEXT_MAX, "sole-tag", 1, "", \
-	  SHARED, "sole-tag", "TAG", "", "the checked tag that only one instance may have") \
+	  LABEL, SHARED, "sole-tag", "TAG", "", "the checked tag that only one instance may have") \
 	X(EXTERNAL, "external", SWITCH, 0, 0, "external", 1, "", \
-	  OWN, "external", NULL, "", "it runs no kithd; the hosts that check it vote") \
+	  NO_LABEL, OWN, "external", NULL, "", "it runs no kithd; the hosts that check it vote") \
 	X(FAIL_OPEN, "fail_open", SWITCH, 0, 0, "fail-open", 1, "", \
-	  SHARED, "fail-open", NULL, "", "stay in the answers while all instances are critical") \
+	  LABEL, SHARED, "fail-open", NULL, "", "stay in the answers while all instances are critical") \
 	X(DEREGISTER_AFTER, "deregister_after_ms", DURATION, 0, 0, "", 1, "", \
-	  SHARED, "deregister-after", "DUR", "", "deregister after being critical this long (1m or more)")
+	  NO_LABEL, SHARED, "deregister-after", "DUR", "", \
+	  "deregister after being critical this long (1m or more)")
 
 /* Each adds a check. The argument is its kind, and the value its target, or its TTL. The order
  * decides the default ids of the checks, so a new row goes last. CHECK_TAG adds checks that decide
  * a tag instead of the health; see kith_field_kind_of(). */
 #define KITH_KIND_FIELDS(X) \
 	X(CHECK_TCP, "tcp", TEXT, 1, KITH_CHECK_TARGET_MAX, "check.tcp", 1, "", \
-	  SHARED, "check-tcp", "[HOST:]PORT", "", "check that the port accepts a connection") \
+	  NO_LABEL, SHARED, "check-tcp", "[HOST:]PORT", "", "check that the port accepts a connection") \
 	X(CHECK_HTTP, "http", TEXT, 1, KITH_CHECK_TARGET_MAX, "check.http", 1, "", \
-	  SHARED, "check-http", "URL", "", "check that the URL answers with 2xx") \
+	  LABEL, SHARED, "check-http", "URL", "", "check that the URL answers with 2xx") \
 	X(CHECK_EXEC, "exec", TEXT, 1, KITH_FIELD_TEXT_MAX, "check.exec", 1, "", \
-	  NONE, NULL, NULL, "", "check that a shell command exits with 0") \
+	  NO_LABEL, NONE, NULL, NULL, "", "check that a shell command exits with 0") \
 	X(CHECK_TTL, "ttl", DURATION, 100 * KITH_MS, KITH_FIELD_INTERVAL_MAX_US, "check.ttl", 1, "", \
-	  SHARED, "check-ttl", "DUR", "", "require a report by kith check at least this often") \
+	  NO_LABEL, SHARED, "check-ttl", "DUR", "", "require a report by kith check at least this often") \
 	X(CHECK_GRPC, "grpc", TEXT, 1, KITH_CHECK_TARGET_MAX, "check.grpc", 1, "", \
-	  SHARED, "check-grpc", "TARGET", "", "check the gRPC health of [HOST:]PORT[/SERVICE]") \
+	  NO_LABEL, SHARED, "check-grpc", "TARGET", "", "check the gRPC health of [HOST:]PORT[/SERVICE]") \
 	X(CHECK_TAG, "tag", PAIRS, 1, KITH_FIELD_TEXT_MAX, "check.tag.", KITH_CHECKS_MAX, "", \
-	  SHARED, "check-tag", "TAG=URL", "", "have the tag while the URL answers with 2xx")
+	  LABEL, SHARED, "check-tag", "TAG=URL", "", "have the tag while the URL answers with 2xx")
 
 /* Arguments of each check. */
 #define KITH_CHECK_FIELDS(X) \
 	X(CHECK_INTERVAL, "interval_ms", DURATION, 100 * KITH_MS, KITH_FIELD_INTERVAL_MAX_US, \
 	  "check.interval", 1, "10s", \
-	  SHARED, "check-interval", "DUR", "", "time between checks (default 10s)") \
+	  LABEL, SHARED, "check-interval", "DUR", "", "time between checks (default 10s)") \
 	X(CHECK_TIMEOUT, "timeout_ms", DURATION, 100 * KITH_MS, KITH_CHECK_TIMEOUT_S_MAX * KITH_SECOND, \
 	  "check.timeout", 1, "10s", \
-	  SHARED, "check-timeout", "DUR", "", "time limit of one check (default 10s)") \
+	  LABEL, SHARED, "check-timeout", "DUR", "", "time limit of one check (default 10s)") \
 	X(CHECK_PASSES, "passes", NUMBER, 1, 1000, "check.passes", 1, "1", \
-	  SHARED, "check-passes", "N", "", "consecutive successes needed to pass (default 1)") \
+	  LABEL, SHARED, "check-passes", "N", "", "consecutive successes needed to pass (default 1)") \
 	X(CHECK_FAILURES, "failures", NUMBER, 1, 1000, "check.failures", 1, "1", \
-	  SHARED, "check-failures", "N", "", "consecutive failures needed to fail (default 1)") \
+	  LABEL, SHARED, "check-failures", "N", "", "consecutive failures needed to fail (default 1)") \
 	X(CHECK_WARN_AFTER, "warn_after", NUMBER, 1, 1000, "check.warn-after", 1, "", \
-	  SHARED, "check-warn-after", "N", "", "consecutive failures that cause a warning before that") \
+	  LABEL, SHARED, "check-warn-after", "N", "", \
+	  "consecutive failures that cause a warning before that") \
 	X(CHECK_INITIAL, "initial", HEALTH, 0, 0, "check.initial", 1, "critical", \
-	  SHARED, "check-initial", "HEALTH", "", "health before the first result (default critical)") \
+	  NO_LABEL, SHARED, "check-initial", "HEALTH", "", \
+	  "health before the first result (default critical)") \
 	X(CHECK_METHOD, "method", TEXT, 1, KITH_FIELD_TEXT_MAX, "check.method", 1, "", \
-	  SHARED, "check-method", "WORD", "http", "HTTP method (default GET)") \
+	  NO_LABEL, SHARED, "check-method", "WORD", "http", "HTTP method (default GET)") \
 	X(CHECK_HEADER, "headers", TEXTS, 1, KITH_FIELD_TEXT_MAX, "check.header", KITH_FIELD_VALUES_MAX, "", \
-	  SHARED, "check-header", "'NAME: VALUE'", "http", "additional HTTP header; repeatable") \
+	  NO_LABEL, SHARED, "check-header", "'NAME: VALUE'", "http", "additional HTTP header; repeatable") \
 	X(CHECK_BODY, "body", TEXT, 1, KITH_CHECK_BODY_MAX, "check.body", 1, "", \
-	  SHARED, "check-body", "TEXT", "http", "body of the HTTP request") \
+	  NO_LABEL, SHARED, "check-body", "TEXT", "http", "body of the HTTP request") \
 	X(CHECK_CODES, "codes", TEXT, 1, KITH_CHECK_CODES_MAX, "check.codes", 1, "", \
-	  SHARED, "check-codes", "LIST", "http, not a role check", \
+	  LABEL, SHARED, "check-codes", "LIST", "http, not a role check", \
 	  "HTTP codes that pass, as in 200-299,401 (default 2xx)") \
 	X(CHECK_CONTAINS, "contains", TEXT, 1, KITH_CHECK_CONTAINS_MAX, "check.contains", 1, "", \
-	  SHARED, "check-contains", "TEXT", "http, not a role check", \
+	  LABEL, SHARED, "check-contains", "TEXT", "http, not a role check", \
 	  "text that the HTTP response's body must contain") \
 	X(CHECK_NO_REDIRECTS, "no_redirects", SWITCH, 0, 0, "check.no-redirects", 1, "", \
-	  SHARED, "check-no-redirects", NULL, "http", "an HTTP redirect is a failure") \
+	  NO_LABEL, SHARED, "check-no-redirects", NULL, "http", "an HTTP redirect is a failure") \
 	X(CHECK_TLS, "tls", SWITCH, 0, 0, "check.tls", 1, "", \
-	  SHARED, "check-tls", NULL, "tcp or grpc", "use TLS for the TCP or gRPC check") \
+	  NO_LABEL, SHARED, "check-tls", NULL, "tcp or grpc", "use TLS for the TCP or gRPC check") \
 	X(CHECK_TLS_NAME, "tls_name", TEXT, 1, KITH_CHECK_HOST_MAX, "check.tls-name", 1, "", \
-	  SHARED, "check-tls-name", "NAME", "http, or tcp or grpc with TLS", \
+	  NO_LABEL, SHARED, "check-tls-name", "NAME", "http, or tcp or grpc with TLS", \
 	  "server name to send and verify with TLS") \
 	X(CHECK_INSECURE, "insecure", SWITCH, 0, 0, "check.insecure", 1, "no", \
-	  SHARED, "check-insecure", NULL, "", "do not verify the TLS certificate")
+	  NO_LABEL, SHARED, "check-insecure", NULL, "", "do not verify the TLS certificate")
 /* clang-format on */
 
 #define KITH_FIELDS(X) KITH_SERVICE_FIELDS(X) KITH_KIND_FIELDS(X) KITH_CHECK_FIELDS(X)
@@ -138,6 +143,7 @@ struct kith_field {
 	enum kith_field_type type;
 	int64_t least, greatest;
 	const char *arg, *setting, *flag, *kinds;
+	bool is_label;
 };
 
 extern const struct kith_field kith_fields[KITH_FIELD_COUNT];
@@ -156,6 +162,9 @@ struct kith_field_source {
 
 /* Writes the arguments into an open map. */
 void kith_fields_write(struct kith_writer *w, struct kith_field_source source);
+/* Its two halves, for a caller that adds a check of its own. The second writes into an open array. */
+void kith_fields_write_service(struct kith_writer *w, struct kith_field_source source);
+void kith_fields_write_checks(struct kith_writer *w, struct kith_field_source source);
 /* Returns the kind of the check that a value of a KITH_PLACE_KIND field adds. That is the field itself,
  * except for CHECK_TAG, whose TAG=TARGET is an HTTP check if it has a URL, and otherwise a command. */
 enum kith_field_id kith_field_kind_of(enum kith_field_id id, const char *text);
