@@ -57,15 +57,15 @@ static bool read_rows(int fd, kith_netlink_row_f *on_row, void *ctx)
 	return false;
 }
 
-bool kith_netlink_dump(int protocol, uint16_t type, const void *request, size_t len,
-		       kith_netlink_row_f *on_row, void *ctx)
+static bool exchange(int protocol, uint16_t type, uint16_t flags, const void *request, size_t len,
+		     kith_netlink_row_f *on_row, void *ctx)
 {
 	struct {
 		struct nlmsghdr head;
 		uint8_t body[64];
 	} out = {.head = {.nlmsg_len = (uint32_t)NLMSG_LENGTH(len),
 			  .nlmsg_type = type,
-			  .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP}};
+			  .nlmsg_flags = NLM_F_REQUEST | flags}};
 	const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol);
 	bool is_whole;
 
@@ -76,4 +76,17 @@ bool kith_netlink_dump(int protocol, uint16_t type, const void *request, size_t 
 	is_whole = send(fd, &out, out.head.nlmsg_len, 0) > 0 && read_rows(fd, on_row, ctx);
 	close(fd);
 	return is_whole;
+}
+
+bool kith_netlink_dump(int protocol, uint16_t type, const void *request, size_t len,
+		       kith_netlink_row_f *on_row, void *ctx)
+{
+	return exchange(protocol, type, NLM_F_DUMP, request, len, on_row, ctx);
+}
+
+/* The acknowledgement ends the answer. */
+void kith_netlink_ask(int protocol, uint16_t type, const void *request, size_t len,
+		      kith_netlink_row_f *on_row, void *ctx)
+{
+	(void)exchange(protocol, type, NLM_F_ACK, request, len, on_row, ctx);
 }

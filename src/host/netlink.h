@@ -13,6 +13,9 @@ typedef bool kith_netlink_row_f(void *ctx, const struct nlmsghdr *h);
 /* Sends a request of at most 64 bytes. Returns true if on_row has taken the whole table. */
 bool kith_netlink_dump(int protocol, uint16_t type, const void *request, size_t len,
 		       kith_netlink_row_f *on_row, void *ctx);
+/* The same for a request that names one row. on_row is not called if there is none. */
+void kith_netlink_ask(int protocol, uint16_t type, const void *request, size_t len,
+		      kith_netlink_row_f *on_row, void *ctx);
 /* Returns the value of the attribute with this type and length, or NULL. */
 const uint8_t *kith_netlink_attribute(const struct nlmsghdr *h, size_t body_len, uint16_t type,
 				      size_t len);

@@ -244,18 +244,6 @@ class Dnsmasq(Resolver):
                 "--conf-file=" + str(w.write("dnsmasq.conf", "".join(recipes("dnsmasq")))))
 
 
-class Containers(Dnsmasq):
-    """The address appears after dnsmasq has started, as it may at a boot."""
-    address = "169.254.1.1"
-
-    def start(self, w):
-        resolv = w.write("containers.resolv", f"nameserver {ROOT}\n")
-        w.spawn("Containers", "dnsmasq", "--no-daemon", "--no-hosts", f"--resolv-file={resolv}",
-                "--conf-file=" + str(w.write("containers.conf", recipes("Containers")[0])))
-        eventually(lambda: run("dig", "@127.0.0.1", "+tries=1", "+time=1", "www.example"))
-        run("ip", "address", "add", self.address, "dev", "lo")
-
-
 class Resolved(Resolver):
     """The recipe for a host without a global server. The other names come from the link's server."""
     needs, address = ["systemd-resolved", "resolvectl", "dbus-daemon"], "127.0.0.4"
@@ -381,7 +369,7 @@ class Prometheus(Program):
         self.w.check_srv(self.state())
 
 
-PROGRAMS = [Unbound, Bind, Dnsmasq, Containers, Resolved, ResolvedLink, Nss, HAProxy, HAProxyTcp,
+PROGRAMS = [Unbound, Bind, Dnsmasq, Resolved, ResolvedLink, Nss, HAProxy, HAProxyTcp,
             Prometheus]
 
 

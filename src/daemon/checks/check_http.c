@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "daemon/checks/spawn.h"
 #include "fetch/words.h"
+#include "host/program.h"
 #include "host/clock.h"
 #include "query/services/check_codes.h"
 #include <errno.h>
@@ -177,33 +178,12 @@ static void on_socket(struct ev_loop *loop, ev_io *io, int events)
 
 /* --- the process ----------------------------------------------------------------------------- */
 
-/* Replaces the end of kithd's own directory. Returns true if the result is a program. */
-static bool is_near(const char *own_end, const char *other_end, char path[PATH_MAX])
-{
-	const ssize_t len = readlink("/proc/self/exe", path, PATH_MAX - strlen(other_end) - 1);
-	char *slash = len > 0 ? memrchr(path, '/', (size_t)len) : NULL;
-	const size_t own_len = strlen(own_end);
-
-	if (slash == NULL || (size_t)(slash - path) < own_len ||
-	    memcmp(slash - own_len, own_end, own_len) != 0)
-		return false;
-	memcpy(slash - own_len, other_end, strlen(other_end) + 1);
-	return access(path, X_OK) == 0;
-}
-
-/* An installation may have been moved, and another version may be at the configured path. In a build
- * directory, kithd is libtool's script for the program in .libs. */
 static const char *program(void)
 {
 	static char path[PATH_MAX];
 	const char *named = getenv("KITH_CHECK");
 
-	if (named != NULL && *named != '\0')
-		return named;
-	if (is_near("/sbin", "/libexec/kith/kith-check", path) || is_near("", "/kith-check", path) ||
-	    is_near("/.libs", "/kith-check", path))
-		return path;
-	return KITH_CHECK_PROGRAM;
+	return named != NULL && *named != '\0' ? named : kith_program_find("kith-check", path);
 }
 
 /* 0, or an error of errno. */

@@ -2,6 +2,7 @@
 #include "daemon/config/networks.h"
 #include "base/addr.h"
 #include "base/check.h"
+#include "daemon/config/forwards.h"
 
 static struct kith_subnet network_of(const char *text)
 {
@@ -55,24 +56,6 @@ static bool admits_strangers(struct kith_subnet n)
 	return n.bits < (n.addr.family == 4 ? 24 : 64);
 }
 
-static struct kith_addr addr_of(const struct kith_conf *c, enum kith_option_id id, size_t i)
-{
-	return kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
-}
-
-static bool is_own_listener(const struct kith_conf *c, struct kith_addr server)
-{
-	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_DNS_LISTEN); i++) {
-		const struct kith_addr own = addr_of(c, KITH_OPTION_DNS_LISTEN, i);
-
-		if (kith_addr_eq(&own, &server) ||
-		    (kith_addr_is_unspecified(&own) && kith_addr_is_loopback(&server) &&
-		     own.port == server.port && own.family >= server.family))
-			return true;
-	}
-	return false;
-}
-
 static void check_list(const struct kith_conf *c, enum kith_option_id id, struct kith_report *r)
 {
 	for (size_t i = 0; i < kith_conf_count(c, id); i++) {
@@ -91,9 +74,5 @@ void kith_networks_check(const struct kith_conf *c, struct kith_report *r)
 {
 	check_list(c, KITH_OPTION_NETWORK_LOCAL, r);
 	check_list(c, KITH_OPTION_HTTP_MONITOR, r);
-	for (size_t i = 0; i < kith_conf_count(c, KITH_OPTION_DNS_FORWARD); i++)
-		if (is_own_listener(c, addr_of(c, KITH_OPTION_DNS_FORWARD, i)))
-			kith_conf_blame(c, KITH_OPTION_DNS_FORWARD, i, r,
-					"'%s' is kithd's own dns.listen; name another server",
-					kith_conf_item(c, KITH_OPTION_DNS_FORWARD, i));
+	kith_forwards_check(c, r);
 }

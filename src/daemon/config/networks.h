@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* daemon/config/networks.h: network.local, http.monitor and the rules of dns.forward. */
+/* daemon/config/networks.h: network.local and http.monitor. */
 #ifndef KITH_DAEMON_NETWORKS_H
 #define KITH_DAEMON_NETWORKS_H
 

@@ -208,7 +208,7 @@ static void refresh(struct kith_dns_cache *cache, size_t index, kith_us now)
 		ev_timer_start(cache->loop, &e->wait);
 	}
 	e->is_resolving = true;
-	if (kith_dns_forwarder_is_on(cache->forwarder) &&
+	if (kith_dns_forwarder_replaces_system(cache->forwarder) &&
 	    kith_dns_name_read(&name, kith_bytes_of(e->name))) {
 		e->forwarded = (struct forwarded){
 			.name = name,

@@ -3,12 +3,13 @@
 #include "base/addr.h"
 #include "base/ascii.h"
 #include "base/list.h"
-#include "daemon/config/networks.h"
+#include "daemon/config/forwards.h"
 #include "daemon/net/descriptors.h"
 #include "daemon/net/dns_race.h"
 #include "query/front/dns/dns_forward.h"
 #include "query/state/problems.h"
 
+#include <resolv.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +17,8 @@ enum {
 	QUESTIONS_MAX = 1024,
 	WAITERS_MAX = 4096,
 	GROUPS = 3, /* of a question: its first client, and the last two and three labels */
-	BUCKETS = 4093
+	BUCKETS = 4093,
+	REREAD_S = 2 /* the file may be a chain of links, which inotify would not follow */
 };
 
 /* One client's query. */
@@ -40,6 +42,8 @@ struct question {
 struct kith_dns_forwarder {
 	struct kith_host *host;
 	struct kith_dns_counters *counters;
+	struct kith_forwards forwards;
+	ev_timer reread; /* of resolv.conf */
 	struct kith_dns_servers servers;
 	struct kith_link questions; /* the oldest comes first */
 	size_t question_count;
@@ -59,9 +63,9 @@ bool kith_dns_forwarder_is_on(const struct kith_dns_forwarder *f)
 	return f->servers.count > 0;
 }
 
-bool kith_dns_forwarder_serves(const struct kith_dns_forwarder *f, const struct kith_addr *client)
+bool kith_dns_forwarder_replaces_system(const struct kith_dns_forwarder *f)
 {
-	return f->servers.count > 0 && kith_networks_is_local(f->host->local_networks, client);
+	return f->servers.count > 0 && !f->forwards.follows_system;
 }
 
 void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith_condition *s)
@@ -75,6 +79,13 @@ void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith
 		if (u->health != KITH_DNS_HEALTHY && (worst == NULL || u->health < worst->health))
 			worst = u;
 	}
+	if (f->forwards.follows_system && f->servers.count == 0)
+		kith_problem(
+			s,
+			KITH_PROBLEM(DNS_FORWARD_SILENT, .is_note = true,
+				     .hint = "add a server there, or name one in dns.forward"),
+			"%s names no server but kithd, so queries for other domains are refused",
+			_PATH_RESCONF);
 	if (worst == NULL)
 		return;
 	if (worst->health == KITH_DNS_LOOPING)
@@ -88,16 +99,17 @@ void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith
 			     worst->problem);
 }
 
-void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kith_conf *c)
+static void choose_servers(struct kith_dns_forwarder *f)
 {
-	const enum kith_option_id id = KITH_OPTION_DNS_FORWARD;
-	const size_t count = kith_conf_count(c, id);
+	FILE *resolv_conf = f->forwards.follows_system ? fopen(_PATH_RESCONF, "re") : NULL;
+	struct kith_addr chosen[KITH_DNS_FORWARD_MAX] = {};
+	const size_t count = kith_forwards_list(&f->forwards, resolv_conf, chosen);
 
+	if (resolv_conf != NULL)
+		fclose(resolv_conf);
 	for (size_t i = 0; i < KITH_DNS_FORWARD_MAX; i++) {
-		struct kith_addr addr = {0};
+		const struct kith_addr addr = chosen[i];
 
-		if (i < count)
-			addr = kith_option_addr(&kith_options[id], kith_conf_item(c, id, i));
 		if (i < f->servers.count ? kith_addr_eq(&f->servers.all[i].addr, &addr)
 					 : i >= count)
 			continue;
@@ -109,6 +121,19 @@ void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kit
 			kith_dns_upstream_start(&f->servers.all[i], f->host, addr);
 	}
 	f->servers.count = count;
+}
+
+static void on_reread(struct ev_loop *, ev_timer *timer, int)
+{
+	choose_servers(timer->data);
+}
+
+void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kith_conf *c)
+{
+	kith_forwards_read(&f->forwards, c);
+	choose_servers(f);
+	f->reread.repeat = f->forwards.follows_system ? REREAD_S : 0;
+	ev_timer_again(f->host->loop, &f->reread);
 }
 
 /* --- queries --------------------------------------------------------------------------------- */
@@ -307,6 +332,8 @@ struct kith_dns_forwarder *kith_dns_forwarder_new(struct kith_host *host,
 	if (f != NULL) {
 		*f = (struct kith_dns_forwarder){.host = host, .counters = counters};
 		kith_list_init(&f->questions);
+		ev_init(&f->reread, on_reread);
+		f->reread.data = f;
 	}
 	return f;
 }
@@ -323,6 +350,7 @@ void kith_dns_forwarder_free(struct kith_dns_forwarder **forwarder)
 	}
 	for (size_t i = 0; i < f->servers.count; i++)
 		kith_dns_upstream_stop(&f->servers.all[i]);
+	ev_timer_stop(f->host->loop, &f->reread);
 	free(f);
 	*forwarder = NULL;
 }

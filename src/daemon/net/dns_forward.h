@@ -27,8 +27,8 @@ struct kith_dns_forwarder *kith_dns_forwarder_new(struct kith_host *host,
 void kith_dns_forwarder_free(struct kith_dns_forwarder **forwarder);
 void kith_dns_forwarder_configure(struct kith_dns_forwarder *f, const struct kith_conf *c);
 bool kith_dns_forwarder_is_on(const struct kith_dns_forwarder *f);
-/* Returns true if forwarding is on and this client may use it. */
-bool kith_dns_forwarder_serves(const struct kith_dns_forwarder *f, const struct kith_addr *client);
+/* Returns true if dns.forward names its servers, which then replace the system's for kithd too. */
+bool kith_dns_forwarder_replaces_system(const struct kith_dns_forwarder *f);
 /* Describes one faulty server: a loop comes first, then a refusal, then silence. */
 void kith_dns_forwarder_problems(const struct kith_dns_forwarder *f, struct kith_condition *s);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/held.h"
 #include "base/addr.h"
+#include "base/bytes.h"
 #include "daemon/runtime/notify.h"
 #include "host/sockaddr.h"
 #include <fcntl.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #define STORE_NAME "kith-stored"
+#define BRIDGES_NAME "kith-bridges"
 
 enum { FIRST_FD = 3, BAD_CONFIG = 78 };
 
@@ -19,6 +21,7 @@ static struct listener {
 	bool is_used, is_activated, is_held, is_marked;
 } listeners[2 * KITH_HELD_MAX];
 static size_t count;
+static struct kith_addr bridges_addr;
 
 /* Returns 0 for an unset variable, and -1 if it is not a number. */
 static long number_in(const char *variable)
@@ -45,14 +48,14 @@ static bool prepare(int fd)
 	       fcntl(fd, F_SETFD, FD_CLOEXEC) == 0 && fcntl(fd, F_SETFL, O_NONBLOCK) == 0;
 }
 
-/* Skips one name of a list that colons separate. Returns true if it is that of the store. */
-static bool next_is_stored(const char **names)
+/* Takes one name from a list that colons separate. */
+static struct kith_bytes next_name(const char **names)
 {
 	const char *name = *names != NULL ? *names : "";
 	const size_t len = strcspn(name, ":");
 
 	*names = name + len + (name[len] == ':');
-	return len == strlen(STORE_NAME) && strncmp(name, STORE_NAME, len) == 0;
+	return (struct kith_bytes){(const uint8_t *)name, len};
 }
 
 int kith_held_inherit(struct kith_report *r)
@@ -67,7 +70,8 @@ int kith_held_inherit(struct kith_report *r)
 		return BAD_CONFIG;
 	}
 	for (int fd = FIRST_FD; fd < FIRST_FD + passed; fd++) {
-		const bool is_stored = next_is_stored(&names);
+		const struct kith_bytes name = next_name(&names);
+		const bool is_stored = kith_bytes_are(name, STORE_NAME);
 
 		if (!prepare(fd)) {
 			kith_report_add(r, "LISTEN_FDS", 0,
@@ -77,6 +81,8 @@ int kith_held_inherit(struct kith_report *r)
 			return BAD_CONFIG;
 		}
 		has_stored |= is_stored;
+		if (kith_bytes_are(name, BRIDGES_NAME))
+			bridges_addr = kith_sockaddr_local(fd);
 		listeners[count++] =
 			(struct listener){.fd = fd, .is_activated = !is_stored, .is_held = true};
 	}
@@ -87,6 +93,11 @@ int kith_held_inherit(struct kith_report *r)
 	unsetenv("LISTEN_FDS");
 	unsetenv("LISTEN_FDNAMES");
 	return 0;
+}
+
+struct kith_addr kith_held_bridges_addr(void)
+{
+	return bridges_addr;
 }
 
 static bool is_available(const struct listener *l, int type)

@@ -5,6 +5,7 @@
  *
  * - A listener arrives by sd_listen_fds(3), from a socket unit or from the manager's store.
  * - The configuration still names every address. An inherited listener only replaces bind(2).
+ *   The exception is that of kithd-bridges.socket, so that enabling that unit is enough.
  * - If $FDSTORE is positive, kithd stores the listeners for local clients after each start.
  * - Gossip listeners are never stored: peers need a refused connection as evidence of a crash.
  *
@@ -21,6 +22,8 @@ enum { KITH_HELD_MAX = 64 };
 
 /* Takes over the descriptors of $LISTEN_FDS. Returns 0, or 78 with a message in r. */
 [[nodiscard]] int kith_held_inherit(struct kith_report *r);
+/* Returns the address of the sockets named kith-bridges, or zeros. */
+struct kith_addr kith_held_bridges_addr(void);
 /* Return the inherited socket with this address, which the caller then owns, or -1. */
 int kith_held_take(const struct kith_addr *a, int type);
 int kith_held_take_unix(const char *path);
