@@ -15,6 +15,8 @@ include %D%/agent/local.mk
 include %D%/query/local.mk
 include %D%/fetch/local.mk
 include %D%/client/local.mk
+include %D%/program/local.mk
+include %D%/containers/local.mk
 include %D%/daemon/local.mk
 include %D%/cli/local.mk
 include %D%/nss/local.mk

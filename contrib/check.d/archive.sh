@@ -51,7 +51,10 @@ check "the programs take at most 7.5 MB" bare '
 check "each has a build id" test "$(cd "$work/admin/bare/kith" &&
 	readelf -n ./*bin/* libexec/kith/kith-check | grep -c 'Build ID')" = 3
 check "only kith-check contains OpenSSL" bare '
-	test "$(grep -l ssl/statem kith/*bin/* kith/libexec/kith/*)" = kith/libexec/kith/kith-check'
+	test "$(grep -l ssl/statem kith/*bin/* kith/libexec/kith/kith-[!c]* kith/libexec/kith/kith-check)" = \
+		kith/libexec/kith/kith-check'
+check "kith containers runs from that same file" bare '
+	timeout 2 kith/bin/kith containers 2>&1 | grep "no engine answers"'
 check "each library has a version and a notice" bare '
 	cd kith/share/doc/kith; test $(grep -c " [0-9].* notices/" LIBRARIES) = $(ls notices | wc -l)
 	test -s notices/musl; ls /kith/source/libmicrohttpd_*.orig.*'

@@ -21,16 +21,20 @@ kith-join.service: %D%/kith-join.service.in Makefile
 kith-ready@.service: %D%/kith-ready@.service.in Makefile
 	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kith-ready@.service.in >$@
 
+kith-containers.service: %D%/kith-containers.service.in Makefile
+	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kith-containers.service.in >$@
+
 kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
 	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
 generated_units = kithd.service kithd@.service kith-handle.service kith-renew.service kith-join.service \
-	kith-ready@.service
+	kith-ready@.service kith-containers.service
 check_DATA += $(generated_units)
 CLEANFILES += $(generated_units)
 
 if SYSTEMD
-systemdsystemunit_DATA = $(generated_units) %D%/kithd.socket %D%/kith-shutdown.service \
+systemdsystemunit_DATA = $(generated_units) %D%/kithd.socket %D%/kithd-bridges.socket \
+	%D%/kith-shutdown.service \
 	%D%/kith-renew.timer %D%/kith-lookup@.service %D%/kith-lookup@.target
 pkgdata_DATA = %D%/command-checks.conf
 sysusersdir = $(prefix)/lib/sysusers.d

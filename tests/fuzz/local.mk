@@ -23,6 +23,13 @@ fuzz_programs += %D%/fuzz_claim
 tests_fuzz_fuzz_claim_LDADD = libkith_query.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_claim.in
 
+if HAVE_CONTAINERS
+fuzz_programs += %D%/fuzz_labels
+tests_fuzz_fuzz_labels_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
+tests_fuzz_fuzz_labels_LDADD = $(containers_libs) $(fuzz_ldadd)
+endif
+EXTRA_DIST += %D%/fuzz_labels.in
+
 fuzz_programs += %D%/fuzz_summary
 tests_fuzz_fuzz_summary_LDADD = libkith_query.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_summary.in

@@ -122,7 +122,7 @@ SKIP = {
     "tar xzf .*kith/install": "contrib/check.d/archive.sh runs it on fresh hosts",
     "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
         "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
-    ".*(docker|podman) ": "needs a container engine",
+    ".*(docker|podman)( |$)|systemctl enable .*(kith-containers|kithd-bridges)": "needs a container engine",
     "systemctl edit ": "opens an editor",
     "conntrack ": "needs a NAT; case_dead_flows.py runs it",
     r"(\w+=\S+ )*sh contrib/check|make check": "runs this test",

@@ -14,7 +14,7 @@
 # Tools are unquoted below: libtool sets NM to a command with an option.
 : "${top_builddir:?}" "${CC:=cc}" "${NM:=nm}" "${OBJDUMP:=objdump}"
 
-all_rooms="base wire seal core lib files directory host agent query fetch client daemon cli nss sim"
+all_rooms="base wire seal core lib files directory host agent query fetch client program containers daemon cli nss sim"
 pure_rooms="base wire seal core lib"
 
 # ---- the table
@@ -36,6 +36,8 @@ rooms_of() {
 	daemon) echo base files directory host query daemon ;;
 	sim) echo base directory query sim ;;
 	client) echo base client ;;
+	program) echo base program ;;
+	containers) echo base client program containers ;;
 	nss) echo nss ;; # loaded into every program: small, and alone
 	cli) echo base wire seal files client cli ;;
 	esac
@@ -64,13 +66,16 @@ doors_of() {
 	sim) echo 'kith/*.h' core/node/share.h core/node/node.h wire/envelope.h seal/announcement.h seal/hubs.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
+	program) echo query/codec/calls.h ;;
+	containers) echo query/codec/buf.h query/codec/calls.h query/codec/fields.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
 	# host/enrol.h: it installs a file as the agent does, verified by a member's own loader.
 	# host/bound.h, sock*.h: kith run waits for a socket, and tests its port, by the rules of kithd.
 	cli)
 		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
 			query/codec/fields.h query/codec/out.h query/codec/tree.h \
-			query/codec/hcl_read.h host/enrol.h host/bound.h host/sockaddr.h host/sockets.h
+			query/codec/hcl_read.h host/enrol.h host/bound.h host/sockaddr.h host/sockets.h \
+			host/program.h
 		;;
 	esac
 }
@@ -94,6 +99,8 @@ headers_of() {
 	files) echo '*' sodium.h uthash.h ;; # sodium.h: it reads base64
 	fetch) echo '*' 'curl/*' 'openssl/*' ;;
 	client | nss | host | agent) echo '*' ;;
+	program) echo '*' ;;
+	containers) echo '*' curl/curl.h jansson.h ;;
 	daemon) echo '*' ev.h microhttpd.h uthash.h ;;
 	cli) echo '*' msgpack.h 'msgpack/*.h' sodium.h uthash.h ;;
 	# sodium.h: its primitives are what the clear-text seal replaces.

@@ -28,6 +28,7 @@ include %D%/directory.mk
 include %D%/daemon.mk
 include %D%/cli.mk
 include %D%/client.mk
+include %D%/containers.mk
 include %D%/sim.mk
 
 quick_programs += $(unit_tests)

@@ -16,7 +16,7 @@ static const struct topic {
 	{"monitoring", 3, {"status", "members", "why", "history", "watch", "wait", "ping", "rtt", "stats"}},
 	{"discovery", 3,
 	 {"services", "register", "drain", "undrain", "deregister", "run", "check", "override", "dns",
-	  "pick"}},
+	  "pick", "containers"}},
 	{"resilience", 0, {"report", "failover", "promote"}},
 	{"membership", 6, {"init", "admit", "join", "leave", "forget", "revoke", "ticket", "release", "tag"}},
 	{"events", 0, {"event", "query", "handle"}},

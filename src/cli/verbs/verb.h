@@ -93,6 +93,7 @@ struct kith_verb {
 	X(promote) \
 	X(report) \
 	X(run) \
+	X(containers) \
 	X(event) \
 	X(query) \
 	X(handle) \
