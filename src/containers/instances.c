@@ -3,13 +3,14 @@
 #include "base/bytes.h"
 #include "base/glob.h"
 #include "client/exchange.h"
-#include "containers/process.h"
 #include "program/say.h"
 
 #include <stdlib.h>
 
 /* More looks in one turn would delay the news of a stop. */
 enum { LOOKS_PER_TURN = 2 };
+/* While the number of sockets stays, the listener probably does, so only one look in so many searches. */
+enum { LOOKS_PER_SEARCH = 5 };
 
 struct kith_instance *kith_instances_next(const struct kith_instances *t,
 					  const struct kith_instance *i)
@@ -136,16 +137,29 @@ static bool is_waiting(const struct kith_instance *i)
 }
 
 /* Sockets that cannot be read prove nothing. If the cause is an exit, the pidfd shows it next. */
-static void look(const struct kith_instances *t, struct kith_instance *i, int64_t now_ms)
+static void search(struct kith_instance *i)
 {
-	const bool was_waiting = i->has_looked && is_waiting(i);
+	const int pid = i->owner->container.pid;
+	const struct kith_socket_counts counts =
+		kith_process_count_sockets(pid, i->labelled.port.is_udp);
 	enum kith_listener found;
-	size_t peers = 0;
 
-	if (kith_process_find_listener(i->owner->container.pid, i->labelled.port, &found))
+	if (i->has_looked && !is_waiting(i) && ++i->looks % LOOKS_PER_SEARCH != 0 &&
+	    memcmp(&counts, &i->counts, sizeof(counts)) == 0)
+		return;
+	i->counts = counts;
+	if (kith_process_find_listener(pid, i->labelled.port, counts, &found))
 		kith_health_of_listener(found, i->labelled.port, i->listener_note);
 	else if (!i->has_looked)
 		kith_health_of_listener(KITH_LISTENER_NONE, i->labelled.port, i->listener_note);
+}
+
+static void look(const struct kith_instances *t, struct kith_instance *i, int64_t now_ms)
+{
+	const bool was_waiting = i->has_looked && is_waiting(i);
+	size_t peers = 0;
+
+	search(i);
 	if (!was_waiting)
 		i->waiting_since_ms = now_ms;
 	i->has_looked = true;

@@ -8,7 +8,7 @@
 #define KITH_CONTAINERS_INSTANCES_H
 
 #include "base/list.h"
-#include "containers/health.h"
+#include "containers/process.h"
 #include "containers/registration.h"
 
 /* A container as its instances see it. */
@@ -30,6 +30,8 @@ struct kith_instance {
 	const char *note;
 	char listener_note[KITH_FAULT_SIZE];
 	bool has_looked;
+	struct kith_socket_counts counts; /* at the last search */
+	unsigned looks;
 	int64_t look_at_ms, waiting_since_ms;
 	/* These belong to registry.c. */
 	bool is_busy;

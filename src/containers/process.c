@@ -83,16 +83,41 @@ enum kith_listener kith_listener_search(FILE *table, struct kith_inner_port port
 	return found;
 }
 
-bool kith_process_find_listener(int pid, struct kith_inner_port port, enum kith_listener *found)
+struct kith_socket_counts kith_process_count_sockets(int pid, bool is_udp)
+{
+	static const char *const starts[2][2] = {{"TCP: inuse ", "TCP6: inuse "},
+						 {"UDP: inuse ", "UDP6: inuse "}};
+	struct kith_socket_counts counts = {{-1, -1}};
+	char line[256];
+
+	for (int i = 0; i < 2; i++) {
+		FILE *f = open_file(pid, i == 0 ? "net/sockstat" : "net/sockstat6");
+		const char *start = starts[is_udp][i];
+
+		if (f == NULL)
+			continue;
+		while (fgets(line, sizeof(line), f) != NULL)
+			if (strncmp(line, start, strlen(start)) == 0)
+				counts.of[i] = strtol(line + strlen(start), NULL, 10);
+		fclose(f);
+	}
+	return counts;
+}
+
+bool kith_process_find_listener(int pid, struct kith_inner_port port,
+				struct kith_socket_counts counts, enum kith_listener *found)
 {
 	static const char *const names[2][2] = {{"net/tcp", "net/tcp6"}, {"net/udp", "net/udp6"}};
 
 	*found = KITH_LISTENER_NONE;
 	for (int i = 0; i < 2 && *found != KITH_LISTENER_FOUND; i++) {
-		FILE *f = open_file(pid, names[port.is_udp][i]);
 		char buffer[TCP_LINE_BYTES];
 		enum kith_listener here;
+		FILE *f;
 
+		if (counts.of[i] == 0)
+			continue;
+		f = open_file(pid, names[port.is_udp][i]);
 		if (f == NULL) /* a kernel may lack IPv6 */
 			return i > 0;
 		/* With a larger buffer, the kernel would also format the connections. */
