@@ -2,7 +2,7 @@
 /* Holds back the start while the certificate has expired by a clock that may be wrong. */
 #include "daemon/daemon.h"
 #include "daemon/net/held.h"
-#include "daemon/runtime/notify.h"
+#include "program/notify.h"
 #include "host/clock.h"
 #include <signal.h>
 #include <string.h>

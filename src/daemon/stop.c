@@ -2,7 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/time.h"
 #include "daemon/net/handover.h"
-#include "daemon/runtime/notify.h"
+#include "program/notify.h"
 #include "host/clock.h"
 #include <kith/broadcast.h>
 #include <signal.h>

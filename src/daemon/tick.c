@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/daemon.h"
-#include "daemon/runtime/notify.h"
+#include "program/notify.h"
 #include "directory/signers.h"
 #include "host/clock.h"
 #include "query/state/expiry.h"

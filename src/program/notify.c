@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "daemon/runtime/notify.h"
+#include "program/notify.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <stddef.h>

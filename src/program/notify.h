@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/runtime/notify.h: what a service manager wants to hear (sd_notify(3); the protocol is the
+ * program/notify.h: what a service manager wants to hear (sd_notify(3); the protocol is the
  * interface, so no library). Without $NOTIFY_SOCKET nothing happens.
  */
-#ifndef KITH_DAEMON_NOTIFY_H
-#define KITH_DAEMON_NOTIFY_H
+#ifndef KITH_PROGRAM_NOTIFY_H
+#define KITH_PROGRAM_NOTIFY_H
 
 /* Sends a state such as "READY=1". */
 void kith_notify(const char *state);

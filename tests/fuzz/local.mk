@@ -164,7 +164,8 @@ tests_fuzz_fuzz_hcl_LDADD = libkith_json.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_hcl.in
 
 fuzz_programs += %D%/fuzz_environment
-tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_host.la libkith_files.la libkith_query.la \
+tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_program.la \
+	libkith_host.la libkith_files.la libkith_query.la \
 	libkith_json.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_environment.in
 
@@ -177,7 +178,8 @@ tests_fuzz_fuzz_hosts_LDADD = $(tests_fuzz_fuzz_environment_LDADD)
 EXTRA_DIST += %D%/fuzz_hosts.in
 
 fuzz_programs += %D%/fuzz_names
-tests_fuzz_fuzz_names_LDADD = libkith_rpcclient.la libkith_daemon.la libkith_host.la libkith_files.la \
+tests_fuzz_fuzz_names_LDADD = libkith_rpcclient.la libkith_daemon.la libkith_program.la \
+	libkith_host.la libkith_files.la \
 	libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd) $(PTHREAD_LIBS) $(EV_LIBS)
 EXTRA_DIST += %D%/fuzz_names.in
 

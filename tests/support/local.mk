@@ -54,7 +54,7 @@ EXTRA_PROGRAMS += %D%/crowd
 check_DATA += %D%/crowd$(EXEEXT)
 CLEANFILES += %D%/crowd$(EXEEXT)
 tests_support_crowd_SOURCES = %D%/crowd.c %D%/crowd_silence.c %D%/crowd_silence.h
-tests_support_crowd_LDADD = libkith_daemon.la libkith_host.la libkith_files.la $(LDADD)
+tests_support_crowd_LDADD = libkith_daemon.la libkith_program.la libkith_host.la libkith_files.la $(LDADD)
 
 EXTRA_DIST += %D%/example.sh %D%/faults.sh %D%/harness.py %D%/listening.py %D%/tap.sh %D%/timed.sh
 # Links, so that a test finds the module however it is started.

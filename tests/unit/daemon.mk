@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 
-daemon_test_ldadd = libkith_daemon.la libkith_host.la libkith_nss.la \
+daemon_test_ldadd = libkith_daemon.la libkith_program.la libkith_host.la libkith_nss.la \
 	libkith_files.la $(dns_libs) libkith_query.la libkith_json.la $(LDADD) \
 	$(EV_LIBS) $(RESOLV_LIBS) $(PTHREAD_LIBS)
 
@@ -22,7 +22,8 @@ unit_tests += \
 	%D%/daemon/test_daemon_network_problems \
 	%D%/daemon/test_daemon_stored
 
-tests_unit_daemon_test_daemon_network_problems_LDADD = libkith_daemon.la libkith_host.la \
+tests_unit_daemon_test_daemon_network_problems_LDADD = libkith_daemon.la libkith_program.la \
+	libkith_host.la \
 	$(query_ldadd) $(PTHREAD_LIBS)
 tests_unit_daemon_test_daemon_journal_LDADD = libkith_support.la $(daemon_libs) $(CMOCKA_LIBS)
 tests_unit_daemon_test_daemon_stored_LDADD = libkith_support.la $(daemon_libs) $(CMOCKA_LIBS)

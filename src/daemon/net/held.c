@@ -2,7 +2,7 @@
 #include "daemon/net/held.h"
 #include "base/addr.h"
 #include "base/bytes.h"
-#include "daemon/runtime/notify.h"
+#include "program/notify.h"
 #include "host/sockaddr.h"
 #include <fcntl.h>
 #include <stdio.h>
