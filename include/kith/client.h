@@ -216,6 +216,35 @@ struct kith_client_view;
  * KITH_EMALFORMED, KITH_ETOOBIG: kithd gave no answer, and there is no earlier one. KITH_ENOMEM. */
 KITH_MUST_USE KITH_API int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
 						int timeout_ms, struct kith_client_view **view);
+
+enum kith_client_scope {
+	KITH_CLIENT_USABLE,  /* the instances that callers should use */
+	KITH_CLIENT_ALL,     /* also those that answers omit, as drained and critical ones */
+	KITH_CLIENT_FAILOVER /* those of every entry of a failover list, up to 1000 of each */
+};
+/* The texts are borrowed during a call. */
+struct kith_client_query {
+	enum kith_client_scope scope;
+	const char *name;   /* of services, with * and ?, or of the list; not NULL */
+	const char *filter; /* kith-filter(7), or NULL; a list takes none */
+	bool ignores_case;  /* of a name without wildcards, as DNS does, while kithd has room for a watch */
+};
+/* Like kith_client_get_view(), for any scope. A pick makes sense only from KITH_CLIENT_USABLE.
+ * KITH_EINVAL: also an invalid query, or a list or ignores_case with a kithd before 2.2.
+ * KITH_ENOTFOUND: no such list. */
+KITH_MUST_USE KITH_API int kith_client_query_view(struct kith_client *c,
+						  const struct kith_client_query *query, int timeout_ms,
+						  struct kith_client_view **view);
+
+/* What a view knows about an instance beyond struct kith_client_service. */
+struct kith_client_detail {
+	uint32_t weight_hundredths; /* 100 times the weight, lowered by a warm-up or a share */
+	const char *reason; /* "passing", "drained", ..., as in kith-services(5); the view owns it */
+	unsigned rank;      /* in a failover list: 0 for the entry that answers, then 1 to 16 in order */
+};
+/* Fills *detail for services[index] of the view's answer. KITH_EINVAL: there is no such instance. */
+KITH_API int kith_client_view_detail(const struct kith_client_view *view, size_t index,
+				     struct kith_client_detail *detail);
 /* Like kith_client_wait(), for a query with a filter. */
 KITH_MUST_USE KITH_API int kith_client_wait_view(struct kith_client *c, const char *name,
 						 const char *filter, int timeout_ms);
@@ -246,6 +275,14 @@ struct kith_client_follower;
 KITH_MUST_USE KITH_API int kith_client_follower_start(struct kith_client_follower **follower,
 						      const char *socket, const char *name,
 						      const char *filter);
+/* The same for a query of any scope. KITH_EINVAL: the query is invalid. */
+KITH_MUST_USE KITH_API int kith_client_follower_start_query(struct kith_client_follower **follower,
+							    const char *socket,
+							    const struct kith_client_query *query);
+/* Returns an eventfd(2) for an event loop, which the follower owns. It becomes readable when the view has
+ * a new generation, or kith_client_follower_why() another text. Read its eight bytes, and then take the
+ * view. KITH_ENOMEM: no descriptor is left. */
+KITH_MUST_USE KITH_API int kith_client_follower_descriptor(struct kith_client_follower *f);
 /* Sets *view to a new reference to the latest view; any thread may call it. It waits, and returns the
  * errors of kith_client_get_view(), only until the first view has arrived. While kithd is down,
  * the view has the last instances and is_kept. */

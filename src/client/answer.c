@@ -266,6 +266,9 @@ static void read_candidate(struct kith_row *t, struct kith_value from)
 	t->is_stale = kith_reply_bool(from, "stale", false);
 	t->weight_percent = (uint8_t)kith_reply_uint(from, "weight_percent", 0);
 	(void)kith_value_text(kith_value_get(from, "reason"), &reason);
+	if (reason.len > 0 && reason.len < sizeof(t->reason))
+		memcpy(t->reason, reason.p, reason.len);
+	t->reason_digest = (uint32_t)kith_rendezvous_key(reason);
 	t->is_doubted = t->kind == KITH_ROW_SILENT && !kith_bytes_are(reason, "unreachable");
 	digest(t, (uint64_t)t->weight_percent << 1 | t->is_candidate);
 	digest(t, t->is_doubted);

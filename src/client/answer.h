@@ -32,6 +32,9 @@ struct kith_row {
 	uint64_t digest;  /* of all that a program can see, but the round-trip time */
 	uint32_t arrival; /* its place among the changes */
 	uint8_t weight_percent; /* of a service that is warming up; else 0 */
+	uint8_t rank;           /* see struct kith_client_detail */
+	char reason[16];
+	uint32_t reason_digest;
 	bool is_candidate, is_stale, has_no_memory;
 	bool is_doubted; /* it is out of the answer for more than the lack of a path */
 	struct kith_answer_block *blocks; /* owned: texts and lists */

@@ -76,9 +76,13 @@ int kith_client_download(struct kith_client *c, struct kith_topic *t, int64_t de
 /* A NULL name selects the members. */
 static inline struct kith_topic_key kith_view_key(const char *name, const char *filter)
 {
-	return (struct kith_topic_key){name != NULL ? KITH_TOPIC_SERVICES : KITH_TOPIC_MEMBERS, name,
-				       filter};
+	return (struct kith_topic_key){name != NULL ? KITH_TOPIC_SERVICES : KITH_TOPIC_MEMBERS, name, filter, false};
 }
+
+/* view.c: returns false if the query is invalid. */
+bool kith_query_key(const struct kith_client_query *query, struct kith_topic_key *key);
+int kith_client_view_of(struct kith_client *c, struct kith_topic_key key, int timeout_ms,
+			struct kith_client_view **view);
 
 /* change.c: starts a changing call. Returns KITH_EINVAL if `c` is NULL or `problem` is not. */
 int kith_client_begin_change(struct kith_client *c, const char *problem);

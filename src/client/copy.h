@@ -23,6 +23,8 @@ struct kith_copy {
 	struct kith_rows rows;
 	void *items;				      /* owned: the listed services or members */
 	struct kith_client_answer answer;	      /* only its lists, count and is_stale */
+	const struct kith_row **listed;		      /* owned: the row of each of those services */
+	uint64_t detail_digest;			      /* of their reasons and ranks */
 	uint64_t digest;			      /* of its rows */
 	struct kith_rendezvous_candidate *candidates; /* owned; their places are those of rows */
 	uint32_t candidate_count;

@@ -17,7 +17,8 @@ enum { REFRESH_MS = 1000, TIMEOUT_MS = 1000 };
 
 struct kith_client_follower {
 	struct kith_client *client;
-	char *name, *filter; /* owned, or NULL */
+	struct kith_topic_key key; /* its texts are the next two */
+	char *name, *filter;	   /* owned, or NULL */
 	int client_fd, stop_fd;
 	pid_t pid;
 	pthread_t thread;
@@ -27,6 +28,8 @@ struct kith_client_follower {
 	pthread_cond_t published;
 	struct kith_client_view *view;
 	struct kith_ranking *ranking; /* NULL until a pick needs it */
+	bool has_published;
+	int news_fd; /* -1 until the program asks for it */
 	int error;
 	char why[KITH_WHY_SIZE];
 };
@@ -34,7 +37,7 @@ struct kith_client_follower {
 /* Only this thread changes f->view, so it reads that without the lock. */
 static int next_view(struct kith_client_follower *f, struct kith_client_view **view)
 {
-	const int rc = kith_client_get_view(f->client, f->name, f->filter, TIMEOUT_MS, view);
+	const int rc = kith_client_view_of(f->client, f->key, TIMEOUT_MS, view);
 
 	if (rc != 0)
 		return rc;
@@ -52,6 +55,10 @@ static void publish(struct kith_client_follower *f)
 	const int rc = next_view(f, &view);
 
 	pthread_mutex_lock(&f->lock);
+	if (f->news_fd >= 0 &&
+	    (strcmp(f->why, kith_client_why(f->client)) != 0 ||
+	     (rc == 0 && view->generation != kith_client_view_generation(f->view))))
+		(void)eventfd_write(f->news_fd, 1);
 	if (rc == 0) {
 		old = f->view;
 		f->view = view;
@@ -59,6 +66,7 @@ static void publish(struct kith_client_follower *f)
 			atomic_store(&f->is_outdated, true);
 	}
 	f->error = rc;
+	f->has_published = true;
 	snprintf(f->why, sizeof(f->why), "%s", kith_client_why(f->client));
 	pthread_cond_broadcast(&f->published);
 	pthread_mutex_unlock(&f->lock);
@@ -85,6 +93,8 @@ static void release(struct kith_client_follower *f)
 	kith_client_free(&f->client);
 	if (f->stop_fd >= 0)
 		close(f->stop_fd);
+	if (f->news_fd >= 0)
+		close(f->news_fd);
 	pthread_cond_destroy(&f->published);
 	pthread_mutex_destroy(&f->lock);
 	free(f->name);
@@ -98,6 +108,8 @@ static bool start(struct kith_client_follower *f)
 	sigset_t all, before;
 	int error;
 
+	f->key.name = f->name;
+	f->key.filter = f->filter;
 	f->client_fd = kith_client_descriptor(f->client);
 	if (f->client_fd < 0)
 		return false;
@@ -114,8 +126,8 @@ static bool copy_text(char **to, const char *text)
 	return text == NULL || *to != NULL;
 }
 
-int kith_client_follower_start(struct kith_client_follower **follower, const char *socket,
-			       const char *name, const char *filter)
+static int follow(struct kith_client_follower **follower, const char *socket,
+		  struct kith_topic_key key)
 {
 	struct kith_client_follower *f;
 	pthread_condattr_t monotonic;
@@ -126,6 +138,8 @@ int kith_client_follower_start(struct kith_client_follower **follower, const cha
 	if (f == NULL)
 		return KITH_ENOMEM;
 	*f = (struct kith_client_follower){.stop_fd = eventfd(0, EFD_CLOEXEC),
+					   .key = key,
+					   .news_fd = -1,
 					   .pid = getpid(),
 					   .error = KITH_ETIMEOUT,
 					   .why = "kithd has not answered yet"};
@@ -134,8 +148,9 @@ int kith_client_follower_start(struct kith_client_follower **follower, const cha
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
 	pthread_cond_init(&f->published, &monotonic);
 	pthread_condattr_destroy(&monotonic);
-	if (f->stop_fd < 0 || !copy_text(&f->name, name) || !copy_text(&f->filter, filter) ||
-	    kith_client_new(&f->client, socket) != 0 || !start(f)) {
+	if (f->stop_fd < 0 || !copy_text(&f->name, key.name) ||
+	    !copy_text(&f->filter, key.filter) || kith_client_new(&f->client, socket) != 0 ||
+	    !start(f)) {
 		release(f);
 		return KITH_ENOMEM;
 	}
@@ -143,10 +158,38 @@ int kith_client_follower_start(struct kith_client_follower **follower, const cha
 	return 0;
 }
 
+int kith_client_follower_start(struct kith_client_follower **follower, const char *socket,
+			       const char *name, const char *filter)
+{
+	return follow(follower, socket, kith_view_key(name, filter));
+}
+
+int kith_client_follower_start_query(struct kith_client_follower **follower, const char *socket,
+				     const struct kith_client_query *query)
+{
+	struct kith_topic_key key;
+
+	return kith_query_key(query, &key) ? follow(follower, socket, key) : KITH_EINVAL;
+}
+
 /* A child has no thread, and the fork may have caught that thread in the middle of any change. */
 static bool is_usable(const struct kith_client_follower *f)
 {
 	return f != NULL && f->pid == getpid();
+}
+
+int kith_client_follower_descriptor(struct kith_client_follower *f)
+{
+	int fd;
+
+	if (!is_usable(f))
+		return KITH_EINVAL;
+	pthread_mutex_lock(&f->lock);
+	if (f->news_fd < 0) /* it starts readable if the first lookup has ended already */
+		f->news_fd = eventfd(f->has_published, EFD_CLOEXEC | EFD_NONBLOCK);
+	fd = f->news_fd;
+	pthread_mutex_unlock(&f->lock);
+	return fd >= 0 ? fd : KITH_ENOMEM;
 }
 
 void kith_client_follower_stop(struct kith_client_follower **follower)

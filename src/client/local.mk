@@ -24,10 +24,10 @@ libkith_copies_la_SOURCES = \
 	%D%/topic.c \
 	%D%/topic.h
 
-# libkith-client needs nothing but the C library: msgpack-c's part in it is made of headers.
-lib_LTLIBRARIES += libkith-client.la
-libkith_client_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
-libkith_client_la_SOURCES = \
+# The library's own functions, which kith-proxy links too.
+noinst_LTLIBRARIES += libkith_calls.la
+libkith_calls_la_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
+libkith_calls_la_SOURCES = \
 	%D%/change.c \
 	%D%/client.c \
 	%D%/client.h \
@@ -50,8 +50,12 @@ libkith_client_la_SOURCES = \
 	%D%/watch.c \
 	%D%/watch.h
 client_libs = libkith_copies.la libkith_exchange.la libkith_json.la libkith_base.la
-libkith_client_la_LIBADD = $(client_libs) $(PTHREAD_LIBS)
-libkith_client_la_DEPENDENCIES = $(client_libs) %D%/libkith-client.map
+
+# libkith-client needs nothing but the C library: msgpack-c's part in it is made of headers.
+lib_LTLIBRARIES += libkith-client.la
+libkith_client_la_SOURCES =
+libkith_client_la_LIBADD = libkith_calls.la $(client_libs) $(PTHREAD_LIBS)
+libkith_client_la_DEPENDENCIES = libkith_calls.la $(client_libs) %D%/libkith-client.map
 libkith_client_la_LDFLAGS = $(lib_ldflags) -version-info $(LIBKITH_CLIENT_VERSION_INFO)
 if HAVE_VERSION_SCRIPT
 libkith_client_la_LDFLAGS += -Wl,--version-script=$(srcdir)/%D%/libkith-client.map

@@ -10,7 +10,7 @@
 
 static int compare(const struct kith_topic_key *a, const struct kith_topic_key *b)
 {
-	int order = (int)a->kind - (int)b->kind;
+	int order = 2 * ((int)a->kind - (int)b->kind) + a->ignores_case - b->ignores_case;
 
 	if (order == 0)
 		order = strcmp(a->name, b->name);
@@ -78,7 +78,7 @@ static struct kith_topic *add(struct kith_topics *topics, struct kith_topic_key 
 		return NULL;
 	}
 	topics->all = all;
-	t->key.kind = key.kind;
+	t->key = key;
 	t->key.name = memcpy(t + 1, key.name, name_size);
 	t->key.filter = memcpy((char *)(t + 1) + name_size, key.filter, filter_size);
 	t->id = t->used = ++topics->uses;

@@ -12,12 +12,15 @@ enum kith_topic_kind {
 	KITH_TOPIC_SERVICES,
 	KITH_TOPIC_MEMBERS,
 	KITH_TOPIC_EVENTS, /* the members, with those that left */
-	KITH_TOPIC_FAILOVER
+	KITH_TOPIC_FAILOVER,
+	KITH_TOPIC_ALL_SERVICES, /* with those that answers omit */
+	KITH_TOPIC_ALL_ENTRIES	 /* of a failover list */
 };
 
 struct kith_topic_key {
 	enum kith_topic_kind kind;
 	const char *name, *filter; /* "": none */
+	bool ignores_case;
 };
 
 enum kith_topic_source {
@@ -68,6 +71,16 @@ struct kith_topics {
 static inline bool kith_topic_is_members(const struct kith_topic *t)
 {
 	return t->key.kind == KITH_TOPIC_MEMBERS || t->key.kind == KITH_TOPIC_EVENTS;
+}
+
+static inline bool kith_topic_is_list(const struct kith_topic *t)
+{
+	return t->key.kind == KITH_TOPIC_FAILOVER || t->key.kind == KITH_TOPIC_ALL_ENTRIES;
+}
+
+static inline bool kith_topic_is_all(const struct kith_topic *t)
+{
+	return t->key.kind == KITH_TOPIC_EVENTS || t->key.kind >= KITH_TOPIC_ALL_SERVICES;
 }
 
 /* Finds or adds a topic, and copies the key's texts. Returns NULL without memory. */

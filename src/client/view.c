@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
-			 int timeout_ms, struct kith_client_view **view)
+int kith_client_view_of(struct kith_client *c, struct kith_topic_key key, int timeout_ms,
+			struct kith_client_view **view)
 {
 	struct kith_client_view *v;
 	struct kith_topic *t;
@@ -18,7 +18,7 @@ int kith_client_get_view(struct kith_client *c, const char *name, const char *fi
 	v = calloc(1, sizeof(*v));
 	if (v == NULL)
 		return kith_client_fail(c, &c->watch.x, NULL, KITH_ENOMEM);
-	rc = kith_client_look(c, kith_view_key(name, filter), timeout_ms, &t);
+	rc = kith_client_look(c, key, timeout_ms, &t);
 	if (rc != 0) {
 		free(v);
 		return rc;
@@ -29,6 +29,55 @@ int kith_client_get_view(struct kith_client *c, const char *name, const char *fi
 	v->heard_ms = t->stamp.heard_ms;
 	v->generation = t->generation;
 	*view = v;
+	return 0;
+}
+
+int kith_client_get_view(struct kith_client *c, const char *name, const char *filter,
+			 int timeout_ms, struct kith_client_view **view)
+{
+	return kith_client_view_of(c, kith_view_key(name, filter), timeout_ms, view);
+}
+
+bool kith_query_key(const struct kith_client_query *query, struct kith_topic_key *key)
+{
+	static const enum kith_topic_kind kinds[] = {[KITH_CLIENT_USABLE] = KITH_TOPIC_SERVICES,
+						     [KITH_CLIENT_ALL] = KITH_TOPIC_ALL_SERVICES,
+						     [KITH_CLIENT_FAILOVER] =
+							     KITH_TOPIC_ALL_ENTRIES};
+
+	if (query == NULL || query->name == NULL || (unsigned)query->scope > KITH_CLIENT_FAILOVER ||
+	    (query->scope == KITH_CLIENT_FAILOVER && query->filter != NULL))
+		return false;
+	*key = (struct kith_topic_key){kinds[query->scope], query->name, query->filter,
+				       query->ignores_case};
+	return true;
+}
+
+int kith_client_query_view(struct kith_client *c, const struct kith_client_query *query,
+			   int timeout_ms, struct kith_client_view **view)
+{
+	struct kith_topic_key key;
+
+	if (!kith_query_key(query, &key))
+		return kith_client_misuse(
+			c, "a query needs a scope and a name, and a list takes no filter");
+	return kith_client_view_of(c, key, timeout_ms, view);
+}
+
+int kith_client_view_detail(const struct kith_client_view *view, size_t index,
+			    struct kith_client_detail *detail)
+{
+	const struct kith_row *row;
+
+	if (view == NULL || detail == NULL || index >= view->answer.count ||
+	    view->answer.services == NULL)
+		return KITH_EINVAL;
+	row = view->copy->listed[index];
+	*detail = (struct kith_client_detail){
+		.weight_hundredths = row->service.weight *
+				     (row->weight_percent != 0 ? row->weight_percent : 100U),
+		.reason = row->reason,
+		.rank = row->rank};
 	return 0;
 }
 

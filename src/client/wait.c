@@ -37,7 +37,7 @@ int kith_client_wait_view(struct kith_client *c, const char *name, const char *f
 
 int kith_client_failover_wait(struct kith_client *c, const char *name, int timeout_ms)
 {
-	return wait_for_key(c, (struct kith_topic_key){KITH_TOPIC_FAILOVER, name, NULL}, timeout_ms);
+	return wait_for_key(c, (struct kith_topic_key){KITH_TOPIC_FAILOVER, name, NULL, false}, timeout_ms);
 }
 
 int kith_client_next_event(struct kith_client *c, int wait_ms, int timeout_ms,

@@ -26,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t used;
 
 	for (enum kith_topic_kind kind = 0; kind <= KITH_TOPIC_MEMBERS; kind++)
-		kith_topic_get(&topics, (struct kith_topic_key){kind, "", ""})->source =
+		kith_topic_get(&topics, (struct kith_topic_key){kind, "", "", false})->source =
 			KITH_SOURCE_WATCH;
 	while (size > 0 && kith_reply_feed(&batch, data, size, &used) == 1) {
 		KITH_ASSERT(kith_topics_apply(&topics, batch.root) == 0);

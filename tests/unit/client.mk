@@ -10,8 +10,7 @@ unit_tests += \
 	%D%/client/test_client_reply \
 	%D%/client/test_client_roster
 
-tests_unit_client_test_client_diff_LDADD = $(libkith_client_la_OBJECTS) $(client_ldadd)
-EXTRA_tests_unit_client_test_client_diff_DEPENDENCIES = libkith-client.la
+tests_unit_client_test_client_diff_LDADD = libkith_calls.la $(client_ldadd)
 tests_unit_client_test_client_exchange_LDADD = $(client_ldadd)
 tests_unit_client_test_client_reply_LDADD = $(client_ldadd)
 tests_unit_client_test_client_roster_LDADD = $(client_ldadd)

@@ -17,6 +17,7 @@
 #include "base/refusals.h"
 #include "query/calls/services.h"
 #include "query/calls/watch.h"
+#include "query/state/filter.h"
 
 struct slot {
 	struct kith_watch watch; /* without a feed until the client has learnt that it is closed */
@@ -163,6 +164,8 @@ static int set(struct kith_request *r, struct kith_watcher *w, struct kith_value
 	(void)kith_value_bool(kith_value_get(item, "all"), &query.lists_all);
 	(void)kith_value_text(kith_value_get(item, "name"), &query.name);
 	(void)kith_value_text(kith_value_get(item, "filter"), &query.filter);
+	(void)kith_value_bool(kith_value_get(item, "ignore_case"), &query.ignores_case);
+	query.ignores_case &= !kith_filter_is_glob(query.name);
 	if (query.is_members || kith_bytes_are(kind, "services"))
 		(void)kith_feed_join(r->s, &query, &slot.watch.feed, why);
 	w->slots = slots;

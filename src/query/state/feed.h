@@ -29,6 +29,7 @@ struct kith_feed_query {
 	uint32_t user; /* 1 + the uid of an application; 0 for a client with full access */
 	bool is_members;
 	bool lists_all;		  /* also left members, or unusable instances */
+	bool ignores_case;	  /* then `name` is no glob */
 	struct kith_bytes name;	  /* a glob of services; empty: all */
 	struct kith_bytes filter; /* kith-filter(7); empty: none */
 };

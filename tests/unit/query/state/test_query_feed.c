@@ -59,7 +59,8 @@ static void follow(void)
 
 static struct kith_topic *watch(enum kith_topic_kind kind, const char *name, const char *filter)
 {
-	struct kith_topic *t = kith_topic_get(&topics, (struct kith_topic_key){kind, name, filter});
+	struct kith_topic *t =
+		kith_topic_get(&topics, (struct kith_topic_key){kind, name, filter, false});
 	char body[200];
 
 	t->source = KITH_SOURCE_WATCH;
