@@ -179,6 +179,22 @@ class Patroni(http.server.BaseHTTPRequestHandler):
         pass
 
 
+def a_defeated_holder_checks_its_role_at_once(d):
+    def answers():
+        return {c["service"]: c.get("answer") for c in d.json("/kith/v1/checks")["checks"]}
+
+    role = d.home / "role"
+    role.write_text("old")
+    configure(d, "[checks]", "exec = yes",
+              *(line for name, interval in [("old", "1h"), ("new", "100ms")] for line in [
+                  "[service.quick]", f"id = {name}", "sole-tag = primary", f"check.interval = {interval}",
+                  f"check.tag.primary = grep -q {name} {role}"]))
+    until(lambda: answers() == {"old": "yes", "new": "no"})
+    role.write_text("new")
+    until(lambda: answers() == {"old": "no", "new": "yes"})
+    configure(d)
+
+
 def a_url_decides_a_tag(d):
     if not os.path.exists(os.environ["KITH_CHECK"]):
         raise Skip("by design: kith is built without libcurl")
@@ -209,7 +225,8 @@ def main():
                    a_stale_primary_is_reported_and_can_be_promoted,
                    an_undeclared_switchover_names_the_former_holder,
                    an_override_keeps_a_server_out_of_the_role, a_sole_tag_needs_its_check,
-                   the_history_names_what_changed, a_url_decides_a_tag], d)
+                   the_history_names_what_changed, a_defeated_holder_checks_its_role_at_once,
+                   a_url_decides_a_tag], d)
         d.end()
     finish()
 
