@@ -17,6 +17,7 @@ include %D%/fetch/local.mk
 include %D%/client/local.mk
 include %D%/program/local.mk
 include %D%/containers/local.mk
+include %D%/proxy/local.mk
 include %D%/daemon/local.mk
 include %D%/cli/local.mk
 include %D%/nss/local.mk

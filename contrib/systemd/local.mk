@@ -24,11 +24,14 @@ kith-ready@.service: %D%/kith-ready@.service.in Makefile
 kith-containers.service: %D%/kith-containers.service.in Makefile
 	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kith-containers.service.in >$@
 
+kith-proxy.service: %D%/kith-proxy.service.in Makefile
+	$(AM_V_GEN)$(SED) $(unit_paths) $(srcdir)/%D%/kith-proxy.service.in >$@
+
 kithd@.service: %D%/kithd.service.in %D%/instance.sed Makefile
 	$(AM_V_GEN)$(SED) -f $(srcdir)/%D%/instance.sed $(unit_paths) $(srcdir)/%D%/kithd.service.in >$@
 
 generated_units = kithd.service kithd@.service kith-handle.service kith-renew.service kith-join.service \
-	kith-ready@.service kith-containers.service
+	kith-ready@.service kith-containers.service kith-proxy.service
 check_DATA += $(generated_units)
 CLEANFILES += $(generated_units)
 

@@ -147,6 +147,7 @@ static bool conclude_failure(struct kith_transfer *t, CURLcode code, const char 
 				 code == CURLE_PEER_FAILED_VERIFICATION;
 	const bool is_refused =
 		code == CURLE_COULDNT_CONNECT || code == CURLE_PEER_FAILED_VERIFICATION;
+	long error = 0;
 
 	if (t->lacked_socket || (needed_file && kith_lacks_descriptors()))
 		return conclude(t, KITH_FETCH_SKIPPED, "kith-check cannot open a socket", "");
@@ -154,7 +155,10 @@ static bool conclude_failure(struct kith_transfer *t, CURLcode code, const char 
 		return conclude(t, 0, "redirected to another machine", "");
 	if (!is_refused && has_fallen_behind(t))
 		return conclude(t, KITH_FETCH_SKIPPED, "kith-check fell behind", "");
-	return conclude(t, 0, t->error[0] != '\0' ? t->error : curl_easy_strerror(code), detail);
+	if (code == CURLE_COULDNT_CONNECT && t->redirects == 0)
+		(void)curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &error);
+	return conclude(t, error == ECONNREFUSED ? KITH_FETCH_REFUSED : 0,
+			t->error[0] != '\0' ? t->error : curl_easy_strerror(code), detail);
 }
 
 /* --- requests -------------------------------------------------------------------------------- */

@@ -8,7 +8,7 @@
  *	            "NAME: VALUE\n" ...                        headers, if any
  *	            "\nBODY"                                   if there is one
  *	kith-check  "TOKEN STATUS TEXT"                        of the HTTP answer, with its first line and
- *	                                                       some of its body; STATUS 0: there was none,
+ *	                                                       some of its body; STATUS 0 or 2: there was none,
  *	                                                       TEXT says why
  *
  * Each WORD is optional, and an unknown one is skipped:
@@ -30,6 +30,7 @@
 
 enum {
 	KITH_FETCH_SKIPPED = 1, /* STATUS: kith-check lacked the resources or the time to ask */
+	KITH_FETCH_REFUSED = 2, /* STATUS: nothing listens there */
 	KITH_FETCH_LACKS_TEXT = 1000, /* an HTTP status has three digits */
 	KITH_FETCH_REQUEST_MAX = 16384,
 	KITH_FETCH_TEXT_MAX = 4096,

@@ -61,12 +61,3 @@ void kith_clock_entropy(void *out, size_t len)
 		}
 	}
 }
-
-void kith_clock_reseed(struct kith_node *node)
-{
-	uint8_t entropy[32];
-
-	kith_clock_entropy(entropy, sizeof entropy);
-	kith_node_reseed(node, entropy);
-	explicit_bzero(entropy, sizeof entropy);
-}

@@ -8,7 +8,7 @@
 
 EXTRA_DIST += %D%/answers.py %D%/builds.py %D%/stalls.py %D%/stalls_cluster.py %D%/stalls_requests.py \
 	%D%/turn_meter.c
-EXTRA_DIST += %D%/RESULTS.md %D%/features.py %D%/containers.py %D%/containers.sh %D%/lookups.py
+EXTRA_DIST += %D%/RESULTS.md %D%/features.py %D%/proxy.py %D%/proxy_ends.py %D%/containers.py %D%/containers.sh %D%/lookups.py
 EXTRA_DIST += %D%/boot.py %D%/discovery.py %D%/join.py %D%/measure.py %D%/rates.py %D%/register.py \
 	%D%/followers.py %D%/ports.py %D%/sizing.py %D%/sockets.py %D%/watch.py
 .PHONY: bench

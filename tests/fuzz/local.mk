@@ -30,6 +30,10 @@ tests_fuzz_fuzz_labels_LDADD = $(containers_libs) $(fuzz_ldadd)
 endif
 EXTRA_DIST += %D%/fuzz_labels.in
 
+fuzz_programs += %D%/fuzz_mapping
+tests_fuzz_fuzz_mapping_LDADD = $(proxy_libs) $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_mapping.in
+
 fuzz_programs += %D%/fuzz_summary
 tests_fuzz_fuzz_summary_LDADD = libkith_query.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_summary.in

@@ -25,7 +25,8 @@ server.start()
 server.wait_for_termination()
 """
 GRPC_CALLS = """
-import time
+import grpc, time
+channel = grpc.insecure_channel("localhost:50051")
 while True:
     try:
         print(channel.unary_unary("/Lab/Name")(b"", timeout=1).decode(), flush=True)
@@ -107,22 +108,23 @@ def grpc_client(lab):
         wait_for(holds, within_s, claim)
 
     with log.open("w") as out:
-        # The watch is a child of the client, and the pid namespace ends both together.
-        programs = [client.spawn("unshare", "--pid", "--kill-child", python, "-c",
-                                 recipe("kith-dns.7", "gRPC clients") + GRPC_CALLS,
-                                 env=environment_of(client), stdout=out)]
+        programs = [client.spawn("kith", "proxy", recipe("kith-dns.7", "gRPC clients").strip(),
+                                 env=environment_of(client)),
+                    client.spawn(python, "-c", GRPC_CALLS, stdout=out)]
     calls_reach({"error"}, BOUND_S, "calls fail while the service has no instance")
-    for host in survivor, victim:
+    for host in victim, survivor:
         programs.append(host.spawn(python, "-c", GRPC_SERVER, host.name))
         host.kith("register", "web:50051", "--check-tcp", "50051")
-    calls_reach({survivor.name, victim.name}, BOUND_S, "calls spread over the instances that appear")
+        calls_reach({victim.name}, BOUND_S, f"calls reach the first instance once {host.name} is registered")
     client.stop()
     client.start()
     assert has(client, "service web==2")
     lab.net.cut(victim)
     calls_reach({survivor.name}, DETECTION_S, "calls avoid a dead host, also after a restart of kithd")
     lab.net.heal()
-    calls_reach({survivor.name, victim.name}, BOUND_S, "and reach that host again when it returns")
+    assert has(client, "service web==2")
+    programs[-1].kill()
+    calls_reach({victim.name}, BOUND_S, "and reach that host again once the other server dies")
     end_all(programs)
 
 

@@ -123,6 +123,7 @@ SKIP = {
     "sh contrib/dist/|apt |autoreconf |.*(kithd?@|kithd.socket|command-checks)":
         "contrib/check.d/deb-*.sh and from-git.sh run these on fresh hosts",
     ".*(docker|podman)( |$)|systemctl enable .*(kith-containers|kithd-bridges)": "needs a container engine",
+    "systemctl enable --now kith-proxy": "contrib/check.d/compose.sh runs it",
     "systemctl edit ": "opens an editor",
     "conntrack ": "needs a NAT; case_dead_flows.py runs it",
     r"(\w+=\S+ )*sh contrib/check|make check": "runs this test",

@@ -14,7 +14,7 @@
 # Tools are unquoted below: libtool sets NM to a command with an option.
 : "${top_builddir:?}" "${CC:=cc}" "${NM:=nm}" "${OBJDUMP:=objdump}"
 
-all_rooms="base wire seal core lib files directory host agent query fetch client program containers daemon cli nss sim"
+all_rooms="base wire seal core lib files directory host agent query fetch client program containers proxy daemon cli nss sim"
 pure_rooms="base wire seal core lib"
 
 # ---- the table
@@ -33,11 +33,12 @@ rooms_of() {
 	host) echo base files directory host ;;
 	agent) echo base files directory host agent ;;
 	fetch) echo fetch ;;
-	daemon) echo base files directory host query daemon ;;
+	daemon) echo base files directory host query program daemon ;;
 	sim) echo base directory query sim ;;
 	client) echo base client ;;
 	program) echo base program ;;
 	containers) echo base client program containers ;;
+	proxy) echo base host client program proxy ;;
 	nss) echo nss ;; # loaded into every program: small, and alone
 	cli) echo base wire seal files client cli ;;
 	esac
@@ -67,6 +68,7 @@ doors_of() {
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
 	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
 	program) echo query/codec/calls.h ;;
+	proxy) echo kith/client.h query/codec/calls.h ;;
 	containers) echo query/codec/buf.h query/codec/calls.h query/codec/fields.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
 	# host/enrol.h: it installs a file as the agent does, verified by a member's own loader.
@@ -100,6 +102,7 @@ headers_of() {
 	fetch) echo '*' 'curl/*' 'openssl/*' ;;
 	client | nss | host | agent) echo '*' ;;
 	program) echo '*' ;;
+	proxy) echo '*' ev.h uthash.h ;;
 	containers) echo '*' curl/curl.h jansson.h ;;
 	daemon) echo '*' ev.h microhttpd.h uthash.h ;;
 	cli) echo '*' msgpack.h 'msgpack/*.h' sodium.h uthash.h ;;

@@ -37,6 +37,7 @@ BUDGETS_WORDS = {
     "kith-operations.7": 2370,
     "kith-peers.7": 710,
     "kith-protocol.7": 9255,
+    "kith-proxy.8": 640,
     "kith-quickstart.7": 600,
     "kith-recovery.7": 900,
     "kith-scenario.5": 690,

@@ -29,6 +29,7 @@ include %D%/daemon.mk
 include %D%/cli.mk
 include %D%/client.mk
 include %D%/containers.mk
+include %D%/proxy.mk
 include %D%/sim.mk
 
 quick_programs += $(unit_tests)

@@ -17,7 +17,7 @@ static const struct topic {
 	{"discovery", 3,
 	 {"services", "register", "drain", "undrain", "deregister", "run", "check", "override", "dns",
 	  "pick", "containers"}},
-	{"resilience", 0, {"report", "failover", "promote"}},
+	{"resilience", 0, {"proxy", "report", "failover", "promote"}},
 	{"membership", 6, {"init", "admit", "join", "leave", "forget", "revoke", "ticket", "release", "tag"}},
 	{"events", 0, {"event", "query", "handle"}},
 	{"security", 0, {"renew", "key", "authority", "issued"}},

@@ -97,6 +97,7 @@ struct kith_verb {
 	X(event) \
 	X(query) \
 	X(handle) \
+	X(proxy) \
 	X(authority) \
 	X(config) \
 	X(reload) \

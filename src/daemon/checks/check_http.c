@@ -151,6 +151,7 @@ static void take_answer(struct kith_checker *c, const char *packet, size_t len)
 	}
 	add_output(job, end, len - (size_t)(end - packet));
 	job->is_sent = false;
+	job->is_refused = status == KITH_FETCH_REFUSED;
 	job->is_denial = status == 404 || status == 503;
 	if (status == KITH_FETCH_SKIPPED)
 		kith_job_skip(job, end);

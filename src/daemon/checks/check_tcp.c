@@ -59,6 +59,12 @@ static void say_of(struct kith_job *job, const struct kith_addr *a, const char *
 	kith_job_say(job, kith_addr_print(a, text, sizeof text), why);
 }
 
+static void fail_at(struct kith_job *job, const struct kith_addr *a, int error)
+{
+	job->is_refused |= error == ECONNREFUSED;
+	say_of(job, a, strerror(error));
+}
+
 /* Shortens the delay so that every address starts within the time-out. */
 static void stagger(struct kith_job *job)
 {
@@ -86,7 +92,7 @@ static void dial_next(struct kith_job *job)
 			kith_job_skip(job, strerror(error));
 			return;
 		}
-		say_of(job, a, strerror(error));
+		fail_at(job, a, error);
 	}
 	if (!is_dialing(job))
 		kith_job_done(job, KITH_SERVICE_CRITICAL);
@@ -108,7 +114,7 @@ static void on_connected(struct ev_loop *, ev_io *io, int)
 		say_of(job, a, "connected");
 		kith_job_done(job, KITH_SERVICE_PASSING);
 	} else {
-		say_of(job, a, strerror(error));
+		fail_at(job, a, error);
 		dial_next(job);
 	}
 }

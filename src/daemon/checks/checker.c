@@ -52,6 +52,8 @@ void kith_job_done(struct kith_job *job, enum kith_service_health health)
 	end(job);
 	if (job->is_early && health == KITH_SERVICE_CRITICAL)
 		kith_checks_skip(checks, kith_clock_now(), job->token);
+	else if (job->is_refused && health == KITH_SERVICE_CRITICAL)
+		kith_checks_refusal(checks, kith_clock_now(), job->token, output);
 	else if (job->is_denial)
 		kith_checks_denial(checks, kith_clock_now(), job->token, health, output);
 	else

@@ -50,6 +50,7 @@ struct kith_job {
 	struct kith_checker *checker;
 	const struct kith_check_way *way;
 	uint64_t token;
+	bool is_refused; /* see kith_checks_refusal() */
 	bool is_denial; /* see kith_checks_denial() */
 	bool is_early; /* it began before kith_checker_started() */
 	struct kith_check check;

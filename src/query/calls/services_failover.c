@@ -52,6 +52,21 @@ static void write_list(struct kith_request *r, const struct kith_failover *list)
 	kith_write_end(w);
 }
 
+static void write_fallbacks(struct kith_request *r, const struct kith_failover *list,
+			    const struct kith_failover_entry *used)
+{
+	kith_write_key_array(&r->w, "fallbacks");
+	for (const struct kith_failover_entry *e = list->entries; e < list->entries + list->count;
+	     e++) {
+		if (e == used)
+			continue;
+		kith_write_array(&r->w);
+		(void)write_instances(r, e, KITH_PAGE_MAX);
+		kith_write_end(&r->w);
+	}
+	kith_write_end(&r->w);
+}
+
 static void refuse_unknown(struct kith_request *r, struct kith_bytes name)
 {
 	char message[KITH_FAILOVER_TEXT_SIZE];
@@ -93,6 +108,8 @@ void kith_services_failover(struct kith_request *r)
 	kith_write_key_array(&r->w, "services");
 	(void)write_instances(r, used, KITH_PAGE_MAX);
 	kith_write_end(&r->w);
+	if (kith_arg_flag(r, "all"))
+		write_fallbacks(r, list, used);
 	kith_reply_end(r);
 }
 

@@ -9,6 +9,7 @@
 #include "directory/signers.h"
 #include "query/codec/when.h"
 #include "query/state/crashes.h"
+#include "query/state/proxies.h"
 #include "query/state/members.h"
 #include "query/state/problems.h"
 
@@ -476,6 +477,40 @@ static void branch_crashes(struct scrape *m, const char *)
 		kith_crashes_count(m->s, branch_crash, m);
 }
 
+static void proxy_gauge(struct scrape *m, const char *name, bool is_open)
+{
+	const struct kith_proxy_row *row;
+
+	for (uint32_t at = 0; (row = kith_proxies_next(m->s, &at)) != NULL;)
+		sample(m, name, &(struct label){"mapping", kith_bytes_of(row->mapping)}, 1,
+		       is_open ? row->open : row->avoided);
+}
+
+static void proxy_open_connections(struct scrape *m, const char *name)
+{
+	proxy_gauge(m, name, true);
+}
+
+static void proxy_avoided_addresses(struct scrape *m, const char *name)
+{
+	proxy_gauge(m, name, false);
+}
+
+static void proxy_connections(struct scrape *m)
+{
+	const struct kith_proxy_row *row;
+
+	head(m, "kith_proxy_connections", "counter", "clients and tries of each mapping of kith proxy");
+	for (uint32_t at = 0; (row = kith_proxies_next(m->s, &at)) != NULL;) {
+#define X(upper, word, help) \
+	sample(m, "kith_proxy_connections_total", \
+	       (struct label[]){{"mapping", kith_bytes_of(row->mapping)}, {"result", kith_bytes_of(word)}}, \
+	       2, row->counted[KITH_PROXY_##upper]);
+		KITH_PROXY_RESULTS(X)
+#undef X
+	}
+}
+
 static bool has_tag(const struct kith_service *s, struct kith_bytes wanted)
 {
 	struct kith_bytes tag;
@@ -579,6 +614,7 @@ void kith_metrics_write(struct kith_app *s, struct kith_rpc_time t, enum kith_me
 	METRICS(X)
 #undef X
 	counters(m);
+	proxy_connections(m);
 	histograms(m);
 	if (form == KITH_METRICS_OPEN)
 		put(m, "# EOF\n");

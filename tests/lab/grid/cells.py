@@ -113,4 +113,4 @@ def interfaces_of(case, asker):
 
 def cells_of(cases):
     return [Cell(case, asker, name) for case in cases for asker in ASKERS
-            for name in interfaces_of(case, asker)]
+            for name in interfaces_of(case, asker) if name != "proxy" or not SERVERS[case.server].is_udp]

@@ -9,8 +9,8 @@ import socket
 import threading
 import time
 
-from grid.judge import Spare
-from grid.machines import BRIDGE, Machine, Program
+from grid.judge import Reply, Spare, call
+from grid.machines import BRIDGE, PROXY_OFFSET, Machine, Program
 from grid.servers import COMPANION, TRIED
 from harness import until
 from networks import answers
@@ -19,6 +19,7 @@ ASKERS = ("host", "container", "neighbour", "site", "laptop")
 INTERFACES = {}
 KEYS = 32  # so many keys all go to one of two instances once in four billion runs
 RECONNECT_S = 0.2
+PROXY_CALLS = 4  # two rounds of two instances
 
 
 @dataclasses.dataclass
@@ -160,6 +161,13 @@ def client(asker, instance):
 @interface
 def client_pick(asker, instance):
     return of_words(asker.client.ask("pick", instance.service))
+
+
+@interface
+def proxy(asker, instance):
+    """The proxy hides the places, so this makes the calls and yields their replies."""
+    place = "127.0.0.1" if asker.place is asker.daemon else BRIDGE, instance.port + PROXY_OFFSET
+    return (Reply(call(asker.place, place, False) or "") for _ in range(PROXY_CALLS))
 
 
 @interface

@@ -15,6 +15,10 @@ class Spare(tuple):
     """A place after the first of its family in one row. It may be dead, but not a stranger's."""
 
 
+class Reply(str):
+    """The result of a call that an interface has made itself; empty if it failed."""
+
+
 def call(host, place, is_udp):
     """Returns the name of the server that replies there, or None."""
     family = socket.AF_INET6 if ":" in place[0] else socket.AF_INET

@@ -17,6 +17,7 @@ SECOND_CARD = "10.250.0.1"
 
 def mac(number):
     return f"02:00:00:00:00:{number:02x}"
+PROXY_OFFSET, MAPPINGS_MAX = 20000, 128
 
 
 def nft(namespace, text):
@@ -106,7 +107,7 @@ class Machine(Computer):
         """Sets the default rules of ufw, and opens the gossip port for these protocols."""
         nft(self.namespace, f"""table inet firewall {{ chain c {{ type filter hook input priority 0
             iif lo accept; ct state established,related accept; meta l4proto {{ icmp, ipv6-icmp }} accept
-            iifname docker0 udp dport {DNS_PORT} accept
+            iifname docker0 udp dport {DNS_PORT} accept; iifname docker0 tcp dport >= {PROXY_OFFSET} accept
             meta l4proto {{ {gossip} }} th dport {PORT} accept
             {"; ".join(f"udp dport {port} accept" for port in udp_ports)}
             {self.world.refusal}; }}; }}""")
@@ -117,6 +118,14 @@ class Machine(Computer):
     def configure(self, *lines):
         with open(self.conf, "a", encoding="utf-8") as file:
             print(*lines, sep="\n", file=file)
+
+    def start_proxies(self, instances):
+        """The mark makes a proxy one of the host's programs, as the judge's calls are."""
+        mappings = [f"0.0.0.0:{each.port + PROXY_OFFSET}={each.service}" for each in instances]
+        with open(self.log, "ab") as log:
+            for first in range(0, len(mappings), MAPPINGS_MAX):
+                self.spawn(*self.command("proxy", *mappings[first:first + MAPPINGS_MAX]), stderr=log,
+                           env=os.environ | {"LD_PRELOAD": str(self.world.release.mark)})
 
     def command(self, *words):
         return [self.world.release.kith, "--socket", self.socket, *words]

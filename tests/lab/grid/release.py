@@ -24,6 +24,10 @@ class Release:
         self.server = self.compile(scratch, "server")
         self.client = self.compile(scratch, "client", "-lkith-client")
         self.member = self.compile(scratch, "member", "-lkith")
+        self.mark = Path(scratch, "mark.so")
+        subprocess.run([*shlex.split(os.environ.get("CC") or "cc"), "-D_GNU_SOURCE", "-shared", "-fPIC",
+                        HERE / "mark.c", "-o", self.mark], check=True)
+        self.has_proxy = subprocess.run([self.kith, "help", "proxy"], capture_output=True).returncode == 0
 
     def compile(self, scratch, name, *libraries):
         program = Path(scratch, name)

@@ -31,7 +31,8 @@ Result = collections.namedtuple("Result", "verdict evidence")
 class Trial(World):
     def __init__(self, release, cases):
         super().__init__(release)
-        self.cases, self.cells = cases, cells_of(cases)
+        self.cases = cases
+        self.cells = [cell for cell in cells_of(cases) if release.has_proxy or cell.interface != "proxy"]
         self.instances, self.owners, self.askers, self.events = {}, {}, {}, []
         self.callers = concurrent.futures.ThreadPoolExecutor(CALLS_MAX)
         os.environ["LD_LIBRARY_PATH"] = str(release.libs)
@@ -106,6 +107,12 @@ class Trial(World):
             instance.register()
         for asker in self.askers.values():
             asker.start()
+        proxied = collections.defaultdict(dict)
+        for cell in self.cells:
+            if cell.interface == "proxy":
+                proxied[self.asker_of(cell).daemon][cell.case] = self.instances[cell.case]
+        for host, instances in proxied.items():
+            host.start_proxies(instances.values())
 
     def lists_all_instances(self):
         rows = api(self.seeds[0], "/kith/v1/services?all=true")["services"]
@@ -143,7 +150,8 @@ class Trial(World):
         for cell, places in given.items():
             working = [name for name, own in known[cell.case].items()
                        if any(reply(cell, place) == name for place in own)]
-            replies = {place: (place if place in working else None) if isinstance(place, str)
+            replies = {place: place or None if isinstance(place, judge.Reply)
+                       else (place if place in working else None) if isinstance(place, str)
                        else reply(cell, place) for place in sorted(places)
                        if not isinstance(place, judge.Spare) or reply(cell, place)}
             verdict = judge.verdict(list(replies.values()),

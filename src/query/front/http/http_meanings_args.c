@@ -14,6 +14,7 @@ const struct kith_meaning kith_argument_meanings[] = {
 	{"", "wait_ms", "How long to wait for a change, up to 600000. kithd may add a sixteenth."},
 	{"", "heartbeat_ms", "The longest pause between two events: 100 to 600000, and 15000 by default."},
 	{"", "filter", "An expression of kith-filter(7)."},
+	{"kith.failover", "all", "Also list the instances of the other entries."},
 	{"", "all", "Include members that left, or unusable instances."},
 	{"", "after", "The field next of the previous page."},
 	{"", "limit", "The most rows in the response; 1000 by default."},

@@ -37,7 +37,7 @@ static size_t count_whole_rows(const struct kith_call *row)
 static void every_row_is_whole_and_named_once(void **state)
 {
 	(void)state;
-	assert_int_equal(count_whole_rows(kith_calls), 48);
+	assert_int_equal(count_whole_rows(kith_calls), 50);
 	assert_int_equal(count_whole_rows(kith_serf_calls), 19);
 	assert_null(kith_rpc_call(bytes("")));
 	assert_null(kith_rpc_call(bytes("Members")));
