@@ -61,7 +61,7 @@ else
 	echo dns >>tried
 	skip "the example of dns" "by design: this kithd is built without DNS"
 fi
-for verb in wait services pick check override drain undrain deregister; do
+for verb in wait services pick proxy check override drain undrain deregister; do
 	example $verb
 done
 printf '[checks]\nexec = yes\n[service.redis]\ncheck.tag.primary = true\n' >none.conf

@@ -17,7 +17,7 @@ ANN, BOB = (61001, APPS.gr_gid), (61002, APPS.gr_gid)
 READER, STRANGER = (61003, READERS.gr_gid), (61004, 61004)
 ROOT = (0, 0)
 READS = set("version status ready members member why rtt dns changes services pick failovers failover "
-            "fleet counts checks stats watch_services watch_members openapi.json".split())
+            "fleet counts proxy checks stats watch_services watch_members openapi.json".split())
 WRITES = {"register", "deregister", "check", "maintenance"}
 
 

@@ -120,6 +120,16 @@ def change_services(d):
     d.call("GET", "failover/shop")
 
 
+def read_a_proxy(d):
+    """The proxy binds an address that the host does not have, so it takes no other test's port."""
+    proxy = Process([f"{BUILD}/kith", "--socket", d.home / "kithd.sock", "proxy", "192.0.2.1:18081=web"],
+                    stderr=subprocess.DEVNULL)
+    try:
+        until(lambda: d.call("GET", "proxy")["mappings"])
+    finally:
+        proxy.end()
+
+
 def meet_a_member(d):
     def state():
         return [m["state"] for m in d.call("GET", "members?filter=b")["members"]]
@@ -152,6 +162,7 @@ def responses_fit_their_schemas(d):
     assert alone["age_ms"] is None and alone["index"] >= 2**31
     read_everything(d)
     change_services(d)
+    read_a_proxy(d)
     d.kith("ticket", "-a", "test.authority")
     d.call("POST", "vouch", {"vouching": d.call("GET", "authorities")["authorities"][-1]["vouching"]})
     meet_a_member(d)

@@ -14,10 +14,11 @@ TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["top_builddir"])
 NEEDS_NO_ROW = {
     "only reads": "status members services dns pick failover why history watch wait stats ping rtt config "
-                  "issued completion help version",
+                  "issued completion help version proxy",
     "changes only kithd's memory and history": "release chaos report event query respond",
     "writes only temporary files": "demo handle",
     "writes through the code of init, join, key and renew": "remote",
+    "writes through kith.register and kith.deregister": "containers",
 }
 CHANGES_FILES = re.compile(
     r"(__)?(creat|f?open|freopen|mko?stemps?|p?writev?|sendfile|splice|copy_file_range|f?truncate|"

@@ -13,11 +13,11 @@ HOSTS_PER_SITE = 32
 DNS_PORT = 5486
 BRIDGE, CONTAINER = "172.17.0.1", "172.17.0.2"
 SECOND_CARD = "10.250.0.1"
+PROXY_OFFSET, MAPPINGS_MAX = 20000, 128
 
 
 def mac(number):
     return f"02:00:00:00:00:{number:02x}"
-PROXY_OFFSET, MAPPINGS_MAX = 20000, 128
 
 
 def nft(namespace, text):

@@ -11,10 +11,15 @@ PATH = Path(__file__).with_name("wrong.txt")
 Entry = collections.namedtuple("Entry", "verdict cause")
 
 
+def starred(case, asker):
+    """The proxy can mend a wrong answer, so a row includes it only by name."""
+    return [name for name in interfaces_of(case, asker) if name != "proxy"]
+
+
 def cells_of_row(words):
     case, askers, interfaces = Case(*words[:4]), words[4].split(","), words[5].split(",")
     return [Cell(case, asker, name) for asker in askers
-            for name in (interfaces_of(case, asker) if interfaces == ["*"] else interfaces)]
+            for name in (starred(case, asker) if interfaces == ["*"] else interfaces)]
 
 
 def read():
@@ -42,6 +47,6 @@ def rows(verdicts):
         if verdict != RIGHT:
             interfaces[cell.case, cell.asker, verdict].append(cell.interface)
     for (case, asker, verdict), names in interfaces.items():
-        askers[case, "*" if names == interfaces_of(case, asker) else ",".join(names), verdict].append(asker)
+        askers[case, "*" if names == starred(case, asker) else ",".join(names), verdict].append(asker)
     return [f"{' '.join(case)}  {','.join(who)}  {names}  {verdict}"
             for (case, names, verdict), who in sorted(askers.items())]

@@ -93,7 +93,8 @@ static void expect_allowed(enum kith_access access, const char *names)
 	"kith.version kith.status kith.fleet kith.ready kith.members kith.member kith.why "        \
 	"kith.rtt "                                                                                \
 	"kith.dns kith.changes "                                                                   \
-	"kith.services kith.counts kith.pick kith.failovers kith.failover kith.checks kith.stats "
+	"kith.services kith.counts kith.pick kith.failovers kith.failover kith.proxy "         \
+	"kith.checks kith.stats "
 
 /* Before you add a name, make sure that the call shows no secret and changes nothing of another
  * user. */
@@ -101,10 +102,10 @@ static void every_call_is_refused_unless_listed_here(void **state)
 {
 	(void)state;
 	expect_allowed(KITH_ACCESS_NONE, "");
-	expect_allowed(KITH_ACCESS_READ, READS "kith.watch ");
+	expect_allowed(KITH_ACCESS_READ, READS "kith.watch kith.proxy_report ");
 	expect_allowed(KITH_ACCESS_APP, READS
 		       "kith.register kith.deregister kith.check kith.maintenance kith.idempotency "
-		       "kith.watch ");
+		       "kith.watch kith.proxy_report ");
 	assert_int_equal(w.left + w.stops + w.reloads, 0);
 }
 

@@ -127,6 +127,32 @@ static void an_interval_is_kept_and_not_the_same_for_all(void **state)
 	assert_in_range(most, least + 1, 10 * KITH_SECOND);
 }
 
+/* Returns the time since the run before. */
+static kith_us refuse(void)
+{
+	const kith_us before = now;
+	const uint64_t token = next();
+
+	kith_checks_refusal(checks, now, token, text("refused"));
+	return now - before;
+}
+
+static void a_refused_check_is_repeated_for_a_while_once_it_is_critical(void **)
+{
+	struct kith_check c = check("a", KITH_CHECK_TCP);
+
+	c.failures = 2;
+	set("web", &c);
+	result(KITH_SERVICE_PASSING, "");
+	refuse();
+	assert_int_equal(health("web"), KITH_SERVICE_PASSING);
+	assert_true(refuse() >= 9 * KITH_SECOND);
+	assert_int_equal(health("web"), KITH_SERVICE_CRITICAL);
+	for (kith_us since = 0; since < KITH_CHECKS_REFUSED_FOR; since += KITH_SECOND)
+		assert_int_equal(refuse(), KITH_SECOND);
+	assert_true(refuse() >= 9 * KITH_SECOND);
+}
+
 static void one_run_at_a_time(void **state)
 {
 	const struct kith_check c = check("a", KITH_CHECK_TCP);
@@ -480,6 +506,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(a_service_is_critical_until_it_was_checked),
 		T(an_interval_is_kept_and_not_the_same_for_all),
+		T(a_refused_check_is_repeated_for_a_while_once_it_is_critical),
 		T(one_run_at_a_time),
 		T(the_third_failure_counts_and_the_second_success),
 		T(failures_warn_before_they_are_critical),

@@ -132,7 +132,8 @@ static bool is_rpc_only(const char *name)
 	return strcmp(name, "kith.event") == 0 || strcmp(name, "kith.query") == 0 ||
 	       strcmp(name, "kith.follow") == 0 || strcmp(name, "kith.respond") == 0 ||
 	       strcmp(name, "kith.sender") == 0 || strcmp(name, "kith.rotation") == 0 ||
-	       strcmp(name, "kith.rotate") == 0 || strcmp(name, "kith.hubs") == 0;
+	       strcmp(name, "kith.rotate") == 0 || strcmp(name, "kith.hubs") == 0 ||
+	       strcmp(name, "kith.proxy_report") == 0;
 }
 
 /* And changes are what the RPC takes for changes. */
