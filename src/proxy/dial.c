@@ -31,7 +31,7 @@ static void end_try(struct kith_dialer *r, struct kith_try *t)
 }
 
 /* `won` is one of the tries, or NULL. */
-static void end(struct kith_dialer *r, struct kith_dial *d, const struct kith_try *won)
+static void end(struct kith_dialer *r, struct kith_dial_state *d, const struct kith_try *won)
 {
 	for (struct kith_try *t = d->tries; t < d->tries + KITH_TRIES_MAX; t++)
 		if (t != won)
@@ -44,7 +44,7 @@ static void end(struct kith_dialer *r, struct kith_dial *d, const struct kith_tr
 
 /* A client that closes while it waits may have repeated its request elsewhere. One that had ended
  * at the first look has only sent all that it has, and awaits the reply. */
-static bool has_given_up(struct kith_dialer *r, struct kith_dial *d)
+static bool has_given_up(struct kith_dialer *r, struct kith_dial_state *d)
 {
 	const bool has_ended = d->was_held && !d->has_ended_early && r->io.has_ended(r->io.ctx, d);
 
@@ -56,7 +56,7 @@ static bool has_given_up(struct kith_dialer *r, struct kith_dial *d)
 	return has_ended;
 }
 
-static kith_us deadline_of(const struct kith_dial *d)
+static kith_us deadline_of(const struct kith_dial_state *d)
 {
 	kith_us deadline = d->deadline;
 
@@ -66,7 +66,7 @@ static kith_us deadline_of(const struct kith_dial *d)
 	return deadline;
 }
 
-static void hold(struct kith_dialer *r, struct kith_dial *d, kith_us now)
+static void hold(struct kith_dialer *r, struct kith_dial_state *d, kith_us now)
 {
 	if (now >= deadline_of(d)) {
 		end(r, d, NULL);
@@ -82,7 +82,7 @@ static void hold(struct kith_dialer *r, struct kith_dial *d, kith_us now)
 }
 
 /* If many addresses in a row are late, the network probably is, and more tries would make that worse. */
-static kith_us patience_us(const struct kith_dial *d, const struct kith_endpoint *e)
+static kith_us patience_us(const struct kith_dial_state *d, const struct kith_endpoint *e)
 {
 	const unsigned doublings = d->races < KITH_TRIES_MAX ? 0 : d->races - KITH_TRIES_MAX + 1;
 
@@ -91,7 +91,7 @@ static kith_us patience_us(const struct kith_dial *d, const struct kith_endpoint
 }
 
 /* Starts one more try, at the other addresses of `same` first, or else holds the client. */
-static void try_next(struct kith_dialer *r, struct kith_dial *d, struct kith_upstream *same,
+static void try_next(struct kith_dialer *r, struct kith_dial_state *d, struct kith_upstream *same,
 		     kith_us now)
 {
 	struct kith_endpoint *e;
@@ -125,14 +125,14 @@ static void try_next(struct kith_dialer *r, struct kith_dial *d, struct kith_ups
 	kith_choice_probe(&r->choice, false, now);
 }
 
-void kith_dial_start(struct kith_dialer *r, struct kith_dial *d, kith_us hold_us, kith_us now)
+void kith_dial_start(struct kith_dialer *r, struct kith_dial_state *d, kith_us hold_us, kith_us now)
 {
-	*d = (struct kith_dial){.begun = now, .deadline = now + hold_us};
+	*d = (struct kith_dial_state){.begun = now, .deadline = now + hold_us};
 	r->counted[KITH_PROXY_ACCEPTED]++;
 	try_next(r, d, NULL, now);
 }
 
-void kith_dial_result(struct kith_dialer *r, struct kith_dial *d, void *handle, int error,
+void kith_dial_result(struct kith_dialer *r, struct kith_dial_state *d, void *handle, int error,
 		      kith_us now)
 {
 	struct kith_try *t = d->tries;
@@ -157,7 +157,7 @@ void kith_dial_result(struct kith_dialer *r, struct kith_dial *d, void *handle, 
 		try_next(r, d, u, now);
 }
 
-void kith_dial_wake(struct kith_dialer *r, struct kith_dial *d, kith_us now)
+void kith_dial_wake(struct kith_dialer *r, struct kith_dial_state *d, kith_us now)
 {
 	const struct kith_try *t = d->tries;
 
@@ -188,7 +188,8 @@ kith_us kith_dialer_tick(struct kith_dialer *r, kith_us now)
 		return r->release_at;
 	r->release_at = now + RELEASE_GAP_US;
 	for (int i = 0; i < RELEASES_PER_TICK && !kith_list_is_empty(&r->held); i++) {
-		struct kith_dial *d = KITH_CONTAINER(r->held.next, struct kith_dial, held);
+		struct kith_dial_state *d =
+			KITH_CONTAINER(r->held.next, struct kith_dial_state, held);
 
 		if (has_given_up(r, d))
 			end(r, d, NULL);

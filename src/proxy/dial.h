@@ -13,7 +13,7 @@
 
 enum { KITH_TRIES_MAX = 3 };
 
-struct kith_dial {
+struct kith_dial_state {
 	struct kith_try {
 		void *handle; /* of kith_dial_io; NULL: none */
 		struct kith_upstream *upstream;
@@ -28,16 +28,16 @@ struct kith_dial {
 
 struct kith_dial_io {
 	/* Starts a try, which ends in kith_dial_result(). Fails like kith_choice_io.probe. */
-	void *(*open)(void *ctx, struct kith_dial *d, const struct kith_addr *to, int *error);
+	void *(*open)(void *ctx, struct kith_dial_state *d, const struct kith_addr *to, int *error);
 	void (*close)(void *ctx, void *handle);
 	/* Returns true if the try's result has come, and only this process is late. */
 	bool (*has_result)(void *ctx, void *handle);
 	/* Returns true if the client sends no more. */
-	bool (*has_ended)(void *ctx, struct kith_dial *d);
+	bool (*has_ended)(void *ctx, struct kith_dial_state *d);
 	/* Asks for kith_dial_wake() at this time, in place of any earlier request. */
-	void (*wake_at)(void *ctx, struct kith_dial *d, kith_us at);
+	void (*wake_at)(void *ctx, struct kith_dial_state *d, kith_us at);
 	/* Ends the dial, and takes over the handle and one of u->users. Both are NULL after a failure. */
-	void (*end)(void *ctx, struct kith_dial *d, void *handle, struct kith_upstream *u);
+	void (*end)(void *ctx, struct kith_dial_state *d, void *handle, struct kith_upstream *u);
 	void *ctx;
 };
 
@@ -57,10 +57,11 @@ void kith_dialer_init(struct kith_dialer *r, struct kith_dial_io io,
 kith_us kith_dialer_tick(struct kith_dialer *r, kith_us now);
 
 /* Each of these may end the dial. */
-void kith_dial_start(struct kith_dialer *r, struct kith_dial *d, kith_us hold_us, kith_us now);
+void kith_dial_start(struct kith_dialer *r, struct kith_dial_state *d, kith_us hold_us,
+		     kith_us now);
 /* Takes 0 or an errno value. */
-void kith_dial_result(struct kith_dialer *r, struct kith_dial *d, void *handle, int error,
+void kith_dial_result(struct kith_dialer *r, struct kith_dial_state *d, void *handle, int error,
 		      kith_us now);
-void kith_dial_wake(struct kith_dialer *r, struct kith_dial *d, kith_us now);
+void kith_dial_wake(struct kith_dialer *r, struct kith_dial_state *d, kith_us now);
 
 #endif

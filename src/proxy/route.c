@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 struct client {
-	struct kith_dial dial;
+	struct kith_dial_state dial;
 	struct kith_link link;
 	struct kith_proxy_route *route;
 	ev_timer timer;
@@ -26,7 +26,7 @@ struct attempt {
 	struct kith_proxy_route *route;
 };
 
-static struct client *client_of(struct kith_dial *d)
+static struct client *client_of(struct kith_dial_state *d)
 {
 	return KITH_CONTAINER(d, struct client, dial);
 }
@@ -130,7 +130,7 @@ static void on_try_result(struct ev_loop *, ev_io *io, int)
 	kith_proxy_route_review(r);
 }
 
-static void *open_try(void *ctx, struct kith_dial *d, const struct kith_addr *to, int *error)
+static void *open_try(void *ctx, struct kith_dial_state *d, const struct kith_addr *to, int *error)
 {
 	struct sockaddr_storage s;
 	const socklen_t len = kith_sockaddr_write(to, &s);
@@ -159,12 +159,12 @@ static bool has_result(void *, void *attempt)
 
 /* --- clients --------------------------------------------------------------------------------- */
 
-static bool has_ended(void *, struct kith_dial *d)
+static bool has_ended(void *, struct kith_dial_state *d)
 {
 	return has_event(client_of(d)->fd, POLLRDHUP);
 }
 
-static void wake_at(void *, struct kith_dial *d, kith_us at)
+static void wake_at(void *, struct kith_dial_state *d, kith_us at)
 {
 	set_timer(&client_of(d)->timer, at, kith_clock_now());
 }
@@ -189,7 +189,7 @@ static void on_connection_end(struct kith_carrier *carrier)
 	end_client(KITH_CONTAINER(carrier, struct kith_proxy_route, carrier));
 }
 
-static void end_dial(void *ctx, struct kith_dial *d, void *attempt, struct kith_upstream *u)
+static void end_dial(void *ctx, struct kith_dial_state *d, void *attempt, struct kith_upstream *u)
 {
 	struct kith_proxy_route *r = ctx;
 	struct client *c = client_of(d);

@@ -3,6 +3,7 @@
 #include <ev.h>
 #include <fcntl.h>
 #include <kith/client.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -155,6 +156,42 @@ static void any_number_of_names_is_followed(void)
 	offer(name, NULL, 1);
 	CLAIM(kith_client_wait(c, name, MS) == 1);
 	CLAIM(kith_client_services(c, name, MS, &answer) == 0 && answer->count == 1);
+}
+
+static bool shows_as_drained(const struct kith_client_view *view)
+{
+	struct kith_client_detail detail;
+
+	CLAIM(kith_client_view_detail(view, 1, &detail) == KITH_EINVAL);
+	CLAIM(kith_client_view_detail(view, 0, &detail) == 0 && detail.rank == 0);
+	return strcmp(detail.reason, "drained") == 0;
+}
+
+static void a_descriptor_wakes_for_an_omitted_instance(void)
+{
+	const struct kith_client_query all = {
+		.scope = KITH_CLIENT_ALL, .name = "resting", .ignores_case = true};
+	const struct kith_client_query list = {.scope = KITH_CLIENT_FAILOVER, .name = "none"};
+	struct kith_client_follower *f;
+	struct kith_client_view *view;
+	struct pollfd wake = {.events = POLLIN};
+	uint64_t count;
+
+	offer("Resting", "resting", 5);
+	CLAIM(kith_client_query_view(c, &list, MS, &view) == KITH_ENOTFOUND);
+	CLAIM(kith_client_follower_start_query(&f, NULL, &all) == 0);
+	CLAIM((wake.fd = kith_client_follower_descriptor(f)) >= 0);
+	CLAIM(kith_client_follower_view(f, MS, &view) == 0 && !shows_as_drained(view));
+	CLAIM(kith_client_drain(c, "resting", true, NULL, NULL, MS) == 0);
+	while (!shows_as_drained(view)) {
+		kith_client_view_unref(&view);
+		CLAIM(poll(&wake, 1, MS) == 1 && read(wake.fd, &count, 8) == 8);
+		CLAIM(kith_client_follower_view(f, 0, &view) == 0);
+	}
+	kith_client_view_unref(&view);
+	kith_client_follower_stop(&f);
+	CLAIM(kith_client_query_view(c, &all, MS, &view) == 0 && shows_as_drained(view));
+	kith_client_view_unref(&view);
 }
 
 static void a_follower_names_its_errors(void)
@@ -325,6 +362,7 @@ int main(int argc, char **argv)
 	libev_sees_a_change_that_another_call_has_read();
 	a_child_keeps_the_descriptors_that_it_reopened();
 	reports_and_heartbeats_share_that_timeout(kithd);
+	a_descriptor_wakes_for_an_omitted_instance();
 	a_follower_names_its_errors();
 	a_follower_ejects_without_kithd(kithd);
 	only_a_change_raises_the_generation();

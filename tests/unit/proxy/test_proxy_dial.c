@@ -17,13 +17,13 @@ struct attempt {
 	bool is_used;
 	kith_us result_at;
 	int error;
-	struct kith_dial *dial; /* NULL: a probe */
+	struct kith_dial_state *dial; /* NULL: a probe */
 	struct kith_endpoint *endpoint;
 	uint16_t port;
 };
 
 struct client {
-	struct kith_dial dial; /* first */
+	struct kith_dial_state dial; /* first */
 	kith_us wake_at, took_us;
 	int port;
 	bool has_ended;
@@ -53,7 +53,7 @@ static struct attempt *attempt(uint16_t port)
 	return a;
 }
 
-static void *open_try(void *, struct kith_dial *d, const struct kith_addr *to, int *)
+static void *open_try(void *, struct kith_dial_state *d, const struct kith_addr *to, int *)
 {
 	struct attempt *a = attempt(to->port);
 
@@ -81,17 +81,17 @@ static bool has_result(void *, void *a)
 	return ((struct attempt *)a)->result_at <= w.now;
 }
 
-static bool has_ended(void *, struct kith_dial *d)
+static bool has_ended(void *, struct kith_dial_state *d)
 {
 	return ((struct client *)d)->has_ended;
 }
 
-static void wake_at(void *, struct kith_dial *d, kith_us at)
+static void wake_at(void *, struct kith_dial_state *d, kith_us at)
 {
 	((struct client *)d)->wake_at = at;
 }
 
-static void end(void *, struct kith_dial *d, void *handle, struct kith_upstream *u)
+static void end(void *, struct kith_dial_state *d, void *handle, struct kith_upstream *u)
 {
 	struct client *c = (struct client *)d;
 
