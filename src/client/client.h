@@ -76,7 +76,8 @@ int kith_client_download(struct kith_client *c, struct kith_topic *t, int64_t de
 /* A NULL name selects the members. */
 static inline struct kith_topic_key kith_view_key(const char *name, const char *filter)
 {
-	return (struct kith_topic_key){name != NULL ? KITH_TOPIC_SERVICES : KITH_TOPIC_MEMBERS, name, filter, false};
+	return (struct kith_topic_key){name != NULL ? KITH_TOPIC_SERVICES : KITH_TOPIC_MEMBERS, name,
+				       filter, false};
 }
 
 /* view.c: returns false if the query is invalid. */

@@ -23,7 +23,7 @@ struct kith_engine {
 struct kith_engine_request {
 	/* `status` is that of HTTP, or 0 without a whole reply. The function may start a request. */
 	void (*on_done)(void *ctx, long status, struct kith_bytes body);
-	/* Makes it a stream without a time limit, and gets each line; or NULL. It must not call this file. */
+	/* Gets each line of a stream without a time limit; or NULL. It must not call this file. */
 	void (*on_line)(void *ctx, struct kith_bytes line);
 	void *ctx;
 

@@ -8,8 +8,8 @@
  *	            "NAME: VALUE\n" ...                        headers, if any
  *	            "\nBODY"                                   if there is one
  *	kith-check  "TOKEN STATUS TEXT"                        of the HTTP answer, with its first line and
- *	                                                       some of its body; STATUS 0 or 2: there was none,
- *	                                                       TEXT says why
+ *	                                                       some of its body; STATUS 0 or 2: there was
+ *	                                                       none, TEXT says why
  *
  * Each WORD is optional, and an unknown one is skipped:
  *

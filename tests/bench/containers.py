@@ -30,7 +30,7 @@ def ask(path, target, method="GET"):
 
 
 def await_count(count):
-    """Blocks until the other host's answer has this many instances. Returns the time, and the fewest seen."""
+    """Blocks until the other host lists this many instances. Returns the time, and the fewest seen."""
     index, fewest = 0, MANY
     while True:
         reply, body = ask("peer.sock.http", f"/v1/health/service/web?passing&index={index}")

@@ -24,6 +24,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ENDS = [sys.executable, "-B", str(HERE / "proxy_ends.py")]
 PROXIES = {"kith proxy": 8100, "HAProxy": 8200, "tuned": 8300}
 SERVICES = {"web": "_web._tcp", "canary": "_canary._tcp", "primary.redis": "_redis._primary"}
+DEFAULTS = "global\n maxconn 9000\ndefaults\n timeout client 1h\n timeout server 1h\n"
 TUNED = """option splice-auto
     timeout connect 30ms
     retries 100
@@ -41,8 +42,8 @@ class Host(Kithd):
         self.enter = []
         if number:
             holder = self.spawn("unshare", "--net", "sleep", "infinity")
-            await_true(lambda: os.readlink(f"/proc/{holder.pid}/ns/net") != os.readlink("/proc/self/ns/net"),
-                       "a namespace", 0.01)
+            own = os.readlink("/proc/self/ns/net")
+            await_true(lambda: os.readlink(f"/proc/{holder.pid}/ns/net") != own, "a namespace", 0.01)
             self.run(f"ip link add up master eth0 type veth peer name eth0 netns {holder.pid}")
             self.enter = ["nsenter", "-n", "-t", str(holder.pid)]
         else:
@@ -66,7 +67,8 @@ class Host(Kithd):
 
 
 def client(*words):
-    return subprocess.Popen([*ENDS, *map(str, words)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    return subprocess.Popen([*ENDS, *map(str, words)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                            text=True)
 
 
 def result(process):
@@ -81,7 +83,7 @@ def start_proxies(host):
                                         *(f"{8100 + i}={name}" for i, name in enumerate(SERVICES)))}
     for name, settings in ("HAProxy", ""), ("tuned", TUNED):
         path = host.state.with_name(f"{name}.cfg")
-        path.write_text("global\n maxconn 9000\ndefaults\n timeout client 1h\n timeout server 1h\n" + resolvers + "".join(
+        path.write_text(DEFAULTS + resolvers + "".join(
             f"listen s{i}\n bind 127.0.0.1:{PROXIES[name] + i}\n"
             + backend.replace("_web._tcp", srv).replace("server-template", settings + "server-template")
             for i, srv in enumerate(SERVICES.values())))
@@ -95,7 +97,7 @@ def row(title, cells):
 
 def await_names(offset, count):
     for port in PROXIES.values():
-        await_true(lambda: len({name for name, _ in result(client("load", port + offset, 12))} - {""}) >= count,
+        await_true(lambda: len(dict(result(client("load", port + offset, 12))).keys() - {""}) >= count,
                    f"the instances behind {port + offset}", 0.1)
 
 
@@ -146,7 +148,7 @@ def processor_s(process, *words):
 
 
 def held_bytes(process, *words):
-    """Returns the growth of its own memory while the client holds its connections, and that one's result."""
+    """Returns the growth of its own memory while a client holds connections, and that one's result."""
     before, holder = memory_mb(process, "RssAnon"), client("idle", *words)
     holder.stdout.readline()
     time.sleep(3)
@@ -156,9 +158,12 @@ def held_bytes(process, *words):
 def measure_costs(started):
     pairs = [(started[name], port) for name, port in PROXIES.items()]
     await_names(0, 4)
-    row("a canary of 0.5 %, of 2,100", [result(client("count", port + 1, 2100)).count("h2") for _, port in pairs])
-    row("own memory for an idle connection", [f"{held_bytes(*pair, 5000)[0] / 5000:.0f} B" for pair in pairs])
-    row("processor time for a gigabyte", [f"{processor_s(each, 'gigabyte', port):.2f} s" for each, port in pairs])
+    row("a canary of 0.5 %, of 2,100",
+        [result(client("count", port + 1, 2100)).count("h2") for _, port in pairs])
+    row("own memory for an idle connection",
+        [f"{held_bytes(*pair, 5000)[0] / 5000:.0f} B" for pair in pairs])
+    row("processor time for a gigabyte",
+        [f"{processor_s(each, 'gigabyte', port):.2f} s" for each, port in pairs])
     row("processor time for a connection",
         [f"{processor_s(each, 'count', port, 2000) / 2000 * 1e6:.0f} µs" for each, port in pairs])
 
@@ -178,8 +183,9 @@ def measure_size(directory):
     await_true(lambda: "instances are usable" in log.read_text(), "the proxy", 0.2)
     before_mb, spent_s = memory_mb(proxy, "RssAnon"), processor_s(proxy, "count", 8100, 2000)
     grown, wrong = held_bytes(proxy, 8100, count, 200)
-    print(f"10,000 instances take {before_mb:.0f} MB, and a connection {spent_s / 2000 * 1e6:.0f} µs. {count} "
-          f"connections with 200 stalled readers add {grown / 1e6:.1f} MB, and {wrong} streams are wrong.")
+    print(f"10,000 instances take {before_mb:.0f} MB, and a connection {spent_s / 2000 * 1e6:.0f} µs. "
+          f"{count} connections with 200 stalled readers add {grown / 1e6:.1f} MB, "
+          f"and {wrong} streams are wrong.")
 
 
 def compare(directory):

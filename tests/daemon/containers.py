@@ -37,7 +37,8 @@ class World(Daemon):
 
     def shows(self, name, note=""):
         """Waits until the instance passes, or is critical with this note."""
-        return until(lambda: (s := self.rows().get(name)) and s["usable"] == (not note) and note in s["note"])
+        return until(lambda: (s := self.rows().get(name)) and s["usable"] == (not note)
+                     and note in s["note"])
 
     def clear(self):
         for container in list(self.engine.containers.values()):
@@ -61,7 +62,8 @@ def both_engines_replies_give_the_outer_port(w):
         container = w.engine.run("web-1", WEB | {"tag": "a,b", "weight": "999"}, outer=32768)
         w.shows("web-1")
         row = w.rows()["web-1"]
-        assert (row["addrs"], row["port"], row["tags"], row["weight"]) == (["192.0.2.1"], 32768, ["a", "b"], 1)
+        assert (row["addrs"], row["port"], row["tags"]) == (["192.0.2.1"], 32768, ["a", "b"])
+        assert row["weight"] == 1
         assert row["meta"] == {"container": container["Id"][:12], "container-engine": w.engine.path}, row
         w.clear()
     w.said("ignoring the image's labels kith.weight")

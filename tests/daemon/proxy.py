@@ -235,7 +235,8 @@ def a_reload_and_a_restart_of_kithd_fail_no_connection(w):
 def a_primary_that_is_drained_and_then_demoted_loses_its_clients(w):
     w.serve("db", 9009, "--tag", "primary")
     w.serve("db", 9010)
-    with w.proxy("93=primary.db", "94=db where tag=primary"), connect(93) as client, connect(94) as filtered:
+    with w.proxy("93=primary.db", "94=db where tag=primary"), connect(93) as client, \
+            connect(94) as filtered:
         assert ask(client) == ask(filtered) == "9009"
         w.kith("drain", "9009")
         w.kith("override", "9009", "--untag", "primary")
@@ -265,14 +266,16 @@ def kithd_shows_the_counters(w):
         until(lambda: [m["mapping"] for m in w.json("/kith/v1/proxy")["mappings"]].count("96=gone"))
         assert call(96) == "reset"
         w.reload("96=gone")  # a reload reports at once
-        until(lambda: 'kith_proxy_connections_total{mapping="96=gone",result="failed"} 1' in w.ask("/metrics"))
+        failed = 'kith_proxy_connections_total{mapping="96=gone",result="failed"} 1'
+        until(lambda: failed in w.ask("/metrics"))
         assert 'kith_proxy_avoided_addresses{mapping="96=gone"} 1' in w.ask("/metrics")
         status = w.kith("status")
         assert "[proxy_failing]" in status and "[proxy_avoids]" in status, status
 
 
 def the_port_of_a_local_service_is_refused_and_given_up(w):
-    assert "belongs to the local service 9007; map another, such as 19007" in w.kith("proxy", "9007=api", code=2)
+    refusal = w.kith("proxy", "9007=api", code=2)
+    assert "belongs to the local service 9007; map another, such as 19007" in refusal
     assert "no failover list 'none'" in w.kith("proxy", "--check", "97=none.query", code=2)
     with socket.create_server(("127.0.0.1", 97)):
         assert "already in use" in w.kith("proxy", "--check", "97=web", code=6)
@@ -312,7 +315,8 @@ def main():
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
             w = World(home)
-            run_cases([names_weights_and_lists_select_instances, random_streams_arrive_whole_with_their_ends,
+            run_cases([names_weights_and_lists_select_instances,
+                       random_streams_arrive_whole_with_their_ends,
                        a_reply_before_a_reset_arrives, a_reload_and_a_restart_of_kithd_fail_no_connection,
                        a_primary_that_is_drained_and_then_demoted_loses_its_clients,
                        a_client_is_held_while_its_server_restarts, kithd_shows_the_counters,

@@ -115,7 +115,8 @@ def grpc_client(lab):
     for host in victim, survivor:
         programs.append(host.spawn(python, "-c", GRPC_SERVER, host.name))
         host.kith("register", "web:50051", "--check-tcp", "50051")
-        calls_reach({victim.name}, BOUND_S, f"calls reach the first instance once {host.name} is registered")
+        calls_reach({victim.name}, BOUND_S,
+                    f"calls reach the first instance once {host.name} is registered")
     client.stop()
     client.start()
     assert has(client, "service web==2")

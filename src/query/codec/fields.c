@@ -3,8 +3,8 @@
 #include "base/ascii.h"
 
 /* clang-format off */
-#define ROW(place, name, arg, type, least, greatest, setting, most, preset, label, use, flag, value, kinds, \
-	    help) \
+#define ROW(place, name, arg, type, least, greatest, setting, most, preset, label, use, flag, value, \
+	    kinds, help) \
 	[KITH_FIELD_##name] = {place, KITH_VALUE_##type, least, greatest, arg, setting, flag, kinds, \
 			       IS_##label},
 #define IS_LABEL true
