@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #define HOLD_US (10 * KITH_SECOND)
@@ -23,6 +24,7 @@ struct listener {
 	struct kith_addr addr;
 	struct kith_proxy_route *route; /* NULL: none yet, or none any more */
 	ev_io io;
+	int mark_fd;   /* see use_mark() */
 	unsigned turn; /* of the loop, when it last had a client */
 };
 
@@ -197,6 +199,34 @@ static bool refuse(const struct kith_mapping *m, const struct kith_addr *a, int 
 				 kith_addr_print(a, text, sizeof(text)), strerror(error), cure);
 }
 
+/* A proxy marks each address with an abstract socket, whose name lives as long as its listener, and in
+ * the same network namespace. Returns the descriptor, or -1. */
+static int use_mark(const struct kith_addr *a, bool is_own)
+{
+	const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_un name = {.sun_family = AF_UNIX};
+	const struct sockaddr *place = (const struct sockaddr *)&name;
+	char text[KITH_ADDR_TEXT_MAX];
+	const int len = snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1, "kith-proxy/%s",
+				 kith_addr_print(a, text, sizeof(text)));
+	const socklen_t size =
+		(socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)len);
+
+	if (fd < 0 || (is_own ? bind(fd, place, size) : connect(fd, place, size)) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+bool kith_listeners_is_marked(const struct kith_addr *a)
+{
+	const int fd = use_mark(a, false);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
 bool kith_listeners_open(const struct kith_mapping *m, char why[KITH_PROXY_WHY_SIZE])
 {
 	for (const struct kith_addr *a = m->listen; a < m->listen + m->listen_count; a++) {
@@ -217,6 +247,7 @@ bool kith_listeners_open(const struct kith_mapping *m, char why[KITH_PROXY_WHY_S
 		kith_carry_prepare(fd);
 		l = kith_new_or_exit(sizeof(*l));
 		l->addr = *a;
+		l->mark_fd = use_mark(a, true);
 		ev_io_init(&l->io, on_caller, fd, EV_READ);
 		l->io.data = l;
 		kith_list_append(&gate.all, &l->link);
@@ -231,7 +262,7 @@ bool kith_listeners_is_taken(const struct kith_mapping *m, char why[KITH_PROXY_W
 
 		if (fd >= 0)
 			close(fd);
-		else if (errno == EADDRINUSE)
+		else if (errno == EADDRINUSE && !kith_listeners_is_marked(a))
 			return !refuse(m, a, EADDRINUSE, why);
 	}
 	return false;
@@ -265,6 +296,8 @@ void kith_listeners_close_unassigned(void)
 		if (l->route != NULL)
 			continue;
 		close(l->io.fd);
+		if (l->mark_fd >= 0)
+			close(l->mark_fd);
 		kith_list_remove(&l->link);
 		free(l);
 	}

@@ -12,7 +12,9 @@
 
 /* Opens the addresses of the mapping that are not open yet, without serving them. */
 [[nodiscard]] bool kith_listeners_open(const struct kith_mapping *m, char why[KITH_PROXY_WHY_SIZE]);
-/* Returns true, with the reason, if another program listens at one of those addresses. */
+/* Returns true if any proxy listens at this address. Any thread may ask. */
+bool kith_listeners_is_marked(const struct kith_addr *a);
+/* Returns true, with the reason, if a program that is no proxy listens at one of those addresses. */
 bool kith_listeners_is_taken(const struct kith_mapping *m, char why[KITH_PROXY_WHY_SIZE]);
 /* Gives the addresses of the route's mapping to that route. */
 void kith_listeners_assign(struct kith_proxy_route *r);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "proxy/load.h"
 #include "program/say.h"
+#include "proxy/listeners.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -55,7 +56,7 @@ void kith_proxy_load(void *load)
 		kith_proxy_report_send(&l->report);
 	for (size_t i = 0; i < l->settings.mapping_count && l->exit == KITH_EXIT_YES; i++) {
 		const struct kith_mapping *m = &l->settings.mappings[i];
-		const bool is_new = !kith_proxy_report_has_port(&l->report, m->listen[0].port);
+		const bool is_new = !kith_listeners_is_marked(&m->listen[0]);
 		const int rc = may_ask ? kith_proxy_try_query(l->socket, m, why) : 0;
 
 		may_ask &= rc == 0;

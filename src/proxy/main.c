@@ -227,19 +227,11 @@ static void on_hangup(struct ev_loop *, ev_signal *, int)
 	start_reload();
 }
 
-/* A port is tried only where a failure proves something: not while a running proxy may have it, and
- * not where this user lacks the privilege. */
 static void check_ports(struct kith_proxy_load *l)
 {
-	for (size_t i = 0;
-	     i < l->settings.mapping_count && l->exit == KITH_EXIT_YES && l->report.is_answered;
-	     i++) {
-		const struct kith_mapping *m = &l->settings.mappings[i];
-
-		if (!kith_proxy_report_has_port(&l->report, m->listen[0].port) &&
-		    kith_listeners_is_taken(m, l->why))
+	for (size_t i = 0; i < l->settings.mapping_count && l->exit == KITH_EXIT_YES; i++)
+		if (kith_listeners_is_taken(&l->settings.mappings[i], l->why))
 			l->exit = KITH_EXIT_REFUSED;
-	}
 }
 
 static void watch(void)

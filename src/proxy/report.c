@@ -97,11 +97,6 @@ static struct kith_value with_port(struct kith_proxy_report *r, const char *list
 	return (struct kith_value){};
 }
 
-bool kith_proxy_report_has_port(struct kith_proxy_report *r, uint16_t port)
-{
-	return with_port(r, "mappings", port, false).tree != NULL;
-}
-
 bool kith_proxy_report_admits(struct kith_proxy_report *r, const struct kith_mapping *m,
 			      bool is_new, char why[KITH_PROXY_WHY_SIZE])
 {
@@ -113,7 +108,7 @@ bool kith_proxy_report_admits(struct kith_proxy_report *r, const struct kith_map
 	if (service.tree == NULL)
 		return true;
 	while (with_port(r, "local_ports", free_port, false).tree != NULL ||
-	       kith_proxy_report_has_port(r, free_port))
+	       with_port(r, "mappings", free_port, false).tree != NULL)
 		free_port++;
 	return kith_proxy_refuse(why,
 				 "port %d belongs to the local service %s; map another, such as %d",

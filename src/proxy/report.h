@@ -27,8 +27,6 @@ void kith_proxy_report_end(struct kith_proxy_report *r);
 [[nodiscard]] bool kith_proxy_report_admits(struct kith_proxy_report *r,
 					    const struct kith_mapping *m, bool is_new,
 					    char why[KITH_PROXY_WHY_SIZE]);
-/* Returns true if a running proxy has reported a mapping with this port. */
-bool kith_proxy_report_has_port(struct kith_proxy_report *r, uint16_t port);
 /* Looks the mapping's instances up once. Returns 0, or the library's error with its reason. */
 [[nodiscard]] int kith_proxy_try_query(const char *socket, const struct kith_mapping *m,
 				       char why[KITH_PROXY_WHY_SIZE]);

@@ -225,6 +225,7 @@ def a_reload_and_a_restart_of_kithd_fail_no_connection(w):
             w.kill()
             w.said("keeping the last answer")
             w.start()
+            w.kith("proxy", "--check", "80=api")  # as the unit's reload does, before the next report
             w.said("80=api: instances are usable", 2)
         finally:
             is_over.set()
