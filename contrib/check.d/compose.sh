@@ -40,7 +40,7 @@ services:
       - /busybox
       - sh
       - -c
-      - until [ -e /stop ]; do /busybox wget -qO- -T 5 http://web 2>&1; /busybox usleep 10000; done
+      - until [ -e /stop ]; do /busybox wget -qO- http://web 2>&1; /busybox usleep 10000; done
 YAML
 on web-2 'docker compose -f client.yaml up -d' 2>/dev/null
 inside() { on web-2 "docker exec client-client-1 /busybox $1"; }

@@ -33,16 +33,19 @@ check "a pod starts" on web-1 'podman pod create --share net -p 80 api; podman r
 check "and serves at the pod's port" serves api 1
 on web-1 'podman stop web-1' >/dev/null 2>&1
 check "a stopped container leaves" serves web 1
-check "a container with a HEALTHCHECK is listed once that passes" on web-1 '
+check "a container with a HEALTHCHECK starts" on web-1 '
 	podman run -d --name checked -p 80 -l kith.service=checked --health-cmd "[\"/busybox\", \"test\", \"-e\", \"/up\"]" \
-		--health-interval 1s --health-retries 1 nginx
-	kith wait "service checked==1 where health=critical"; podman exec checked /busybox touch /up'
-check "and serves" serves checked 1
+		--health-interval 1s --health-retries 1 nginx'
+check "and is omitted while that fails" until_true on web-2 'kith -p services --all checked | grep "HEALTHCHECK fails"'
+on web-1 'podman exec checked /busybox touch /up' 2>/dev/null
+check "and serves once it passes" serves checked 1
 check "a restart of the engine's service changes nothing" on web-1 'systemctl restart podman.service; podman start web-1'
 check "and later containers are listed" serves web 2
 
 as_user() { on web-1 "su -l dev -c 'export XDG_RUNTIME_DIR=/tmp/dev; mkdir -p /tmp/dev; set -e; $1'"; }
-on web-1 'useradd -m -G users dev; chmod 666 /dev/net/tun' 2>/dev/null
+# A user may mount proc only while one mount of it has no part covered.
+on web-1 'useradd -m -G users dev; chmod 666 /dev/net/tun
+	mkdir -m 700 /run/whole; mkdir /run/whole/proc; mount -t proc proc /run/whole/proc' 2>/dev/null
 if as_user "$image; podman run -d -p 80 -l kith.service=own nginx" >"$work/rootless.log" 2>&1; then
 	as_user '{ podman system service -t 0 & kith containers --engine /tmp/dev/podman/podman.sock & } >log 2>&1' 2>/dev/null
 	check "a rootless container serves" serves own 1

@@ -18,13 +18,14 @@ import sys
 import tempfile
 import time
 
-from measure import BUILD, LIBS, Kithd, Process, await_true, cpu_s, enter_namespace, init_cluster, memory_mb
+from measure import (BUILD, LIBS, Kithd, Process, await_true, cpu_s, enter_namespace, get, init_cluster,
+                     memory_mb)
 
 HERE = pathlib.Path(__file__).resolve().parent
 ENDS = [sys.executable, "-B", str(HERE / "proxy_ends.py")]
 PROXIES = {"kith proxy": 8100, "HAProxy": 8200, "tuned": 8300}
 SERVICES = {"web": "_web._tcp", "canary": "_canary._tcp", "primary.redis": "_redis._primary"}
-DEFAULTS = "global\n maxconn 9000\ndefaults\n timeout client 1h\n timeout server 1h\n"
+DEFAULTS = "global\n maxconn 6000\ndefaults\n timeout client 1h\n timeout server 1h\n"
 TUNED = """option splice-auto
     timeout connect 30ms
     retries 100
@@ -196,7 +197,8 @@ def compare(directory):
         if host in hosts[:2]:
             host.spawn("redis-server", "--protected-mode", "no", "--save", "", "--dir", str(directory),
                        *["--replicaof", hosts[0].address, "6379"] * (host is hosts[1]))
-            settings += f"[service.canary]\nport = 80\nweight = {199 if host is hosts[0] else 1}\n" \
+            weight = 256 * (199 if host is hosts[0] else 1)  # HAProxy divides each by 256
+            settings += f"[service.canary]\nport = 80\nweight = {weight}\n" \
                         f"[service.redis]\nport = 6379\ncheck.interval = 1s\ncheck.tag.primary = {ROLE}\n"
         stack.enter_context(host.start(settings, [*host.enter, str(LIBS / "kithd")]))
         if host in hosts:
@@ -207,6 +209,8 @@ def compare(directory):
     measure_faults(hosts)
     measure_switchover(*hosts[:2])
     measure_costs(started)
+    counters = get(near.http_socket, "/kith/v1/proxy")["mappings"]
+    print(f"For {sum(each['failed'] for each in counters)} clients, kith proxy found no server.")
 
 
 enter_namespace()
