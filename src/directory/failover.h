@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * directory/failover.h: failover lists. A list answers with its first entry that has a
- * preferred instance. An entry reads: SERVICE [same-zone | zone=ZONE] [tag=TAG].
+ * preferred instance. An entry reads: SERVICE [same-zone | zone=ZONE] [tag=[!]TAG]...
  */
 #ifndef KITH_DIRECTORY_FAILOVER_H
 #define KITH_DIRECTORY_FAILOVER_H
@@ -12,12 +12,15 @@ enum {
 	KITH_FAILOVERS_MAX = 256,
 	KITH_FAILOVER_ENTRIES_MAX = 16,
 	KITH_FAILOVER_WORD_MAX = 63, /* a DNS label */
-	KITH_FAILOVER_TEXT_SIZE = 256
+	KITH_FAILOVER_TAGS_MAX = 6,
+	KITH_FAILOVER_TEXT_SIZE = 576
 };
 
 struct kith_failover_entry {
 	char service[KITH_FAILOVER_WORD_MAX + 1];
-	char zone[KITH_FAILOVER_WORD_MAX + 1], tag[KITH_FAILOVER_WORD_MAX + 1]; /* "": any */
+	char zone[KITH_FAILOVER_WORD_MAX + 1]; /* "": any */
+	/* A blank follows each tag. An instance needs all, and must lack those that begin with '!'. */
+	char tags[KITH_FAILOVER_TAGS_MAX * (KITH_FAILOVER_WORD_MAX + 2) + 1];
 	bool is_same_zone;
 };
 
@@ -55,12 +58,15 @@ struct kith_offer_range kith_failover_offers(const struct kith_directory *d,
 /* Returns the zone that the entry selects; "" for any. */
 const char *kith_failover_zone(const struct kith_directory *d, const struct kith_failover_entry *e);
 
+/* Returns whether the instance satisfies the `tags` of an entry. Letter case does not count. */
+bool kith_failover_admits(const char *tags, const struct kith_service *s);
+
 /* The selection points into this struct, so do not copy it. */
 struct kith_failover_selection {
 	struct kith_selection selection;
-	const char *zone, *tag;
+	const char *zone, *tags;
 };
-/* Selects the instances that have the entry's zone and tag; none if `e` is NULL. */
+/* Selects the instances that have the entry's zone and tags; none if `e` is NULL. */
 void kith_failover_select(struct kith_directory *d, const struct kith_failover_entry *e,
 			  bool only_passing, struct kith_failover_selection *f);
 

@@ -39,8 +39,8 @@ static const struct row {
 };
 /* The first entry matches no instance. */
 static const struct kith_failover lists[] = {
-	{"small", 2, {{.service = "small", .tag = "none"}, {.service = "small"}}},
-	{"large", 2, {{.service = "large", .tag = "none"}, {.service = "large"}}},
+	{"small", 2, {{.service = "small", .tags = "none "}, {.service = "small"}}},
+	{"large", 2, {{.service = "large", .tags = "none "}, {.service = "large"}}},
 };
 
 static struct churn_world w;

@@ -29,7 +29,7 @@ const struct kith_flag kith_global_flags[] = {
 	{NULL, 0, NULL, NULL},
 };
 
-enum { TABLE_MAX = 48, FIRST_VALUE = 256, HINT_MAX = 128 };
+enum { TABLE_MAX = 64, FIRST_VALUE = 256, HINT_MAX = 128 };
 
 /* One table for getopt_long; option number FIRST_VALUE + i is flags[i]. */
 struct table {

@@ -99,7 +99,7 @@ static const char *doubt_about(const struct kith_failover_entry *e)
 	if (dns != NULL && (dns[strlen(".service")] == '\0' || dns[strlen(".service")] == '.'))
 		return "has a DNS name where a service name belongs; remove .service and the "
 		       "domain";
-	if (strpbrk(e->service, "*?\"'") != NULL || strpbrk(e->tag, "*?\"'") != NULL)
+	if (strpbrk(e->service, "*?\"'") != NULL || strpbrk(e->tags, "*?\"'") != NULL)
 		return "is compared literally; remove the wildcards and quotes";
 	if (zone[0] != '\0' && !kith_name_is_valid(zone, KITH_ZONE_MAX))
 		return "has an invalid zone; kith members shows the zones";

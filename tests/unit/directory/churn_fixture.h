@@ -26,7 +26,7 @@ enum { PEOPLE = 10, IDLE_PORT = 3 };
 
 static const char *const domains[] = {"kith.", LONG_DOMAIN};
 static const struct kith_failover lists[] = {
-	{"list", 3, {{"web", .tag = "x"}, {"web", .is_same_zone = true}, {.service = "db"}}}};
+	{"list", 3, {{"web", .tags = "x "}, {"web", .is_same_zone = true}, {.service = "db"}}}};
 
 static struct churn_world w;
 static struct kith_dns *dns;

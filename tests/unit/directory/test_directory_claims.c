@@ -41,7 +41,7 @@ static void all_interfaces_name(unsigned set)
 	assert_int_equal(by_consul("GET /v1/health/service/web?tag=primary"), set);
 	http_is(&w, "GET /v1/catalog/service/web?tag=primary", 200);
 	assert_int_equal(ports_in(w.text, "\"ServicePort\":"), set);
-	lists[1] = (struct kith_failover){"role", 1, {{.service = "web", .tag = "primary"}}};
+	lists[1] = (struct kith_failover){"role", 1, {{.service = "web", .tags = "primary "}}};
 	assert_int_equal(by_api("GET /kith/v1/failover/role"), set);
 	assert_int_equal(by_dns("web.service.kith") & 7, 7);
 }

@@ -12,7 +12,7 @@ static void set_up_primary(void **state)
 	set_results(H1, KITH_DIAL_ACCEPTED, KITH_DIAL_ACCEPTED);
 	for (int i = 0; i < HOSTS; i++)
 		web[i].tags = bytes(i == 1 ? "\x91\xa7primary" : "");
-	lists[0] = (struct kith_failover){"db", 1, {{.service = "web", .tag = "primary"}}};
+	lists[0] = (struct kith_failover){"db", 1, {{.service = "web", .tags = "primary "}}};
 	kith_changes_failovers(&w.rpc.app, lists, 1);
 	settle();
 }

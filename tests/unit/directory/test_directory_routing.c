@@ -293,10 +293,17 @@ static void a_list_uses_its_first_working_entry(void **state)
 
 static void bad_entries_are_refused(void **state)
 {
-	static const char *const texts[] = {
-		"",	     "a b",	"a,b",		 "zone=a",
-		"same-zone", "a zone=", "a tag=x tag=y", "a zone=b same-zone",
-		"\xff"};
+	static const char *const texts[] = {"",
+					    "a b",
+					    "a,b",
+					    "zone=a",
+					    "same-zone",
+					    "a zone=",
+					    "a tag=x tag=!X",
+					    "a zone=b same-zone",
+					    "\xff",
+					    "a tag=!",
+					    "a tag=1 tag=2 tag=3 tag=4 tag=5 tag=6 tag=7"};
 	struct kith_failover_entry e;
 
 	(void)state;

@@ -393,6 +393,35 @@ void kith_dns_name_mean(struct kith_dns_meaning *m, const struct kith_dns_name *
 	m->kind = l.count == 0 ? KITH_DNS_APEX : read_labels(m, &l);
 }
 
+static struct kith_bytes take_label(struct kith_bytes *labels)
+{
+	const uint8_t *dot = labels->len > 0 ? memchr(labels->p, '.', labels->len) : NULL;
+	const struct kith_bytes label = {labels->p, dot != NULL ? (size_t)(dot - labels->p) : labels->len};
+
+	*labels = dot != NULL ? (struct kith_bytes){dot + 1, labels->len - label.len - 1}
+			      : (struct kith_bytes){};
+	return label;
+}
+
+static bool is_protocol(struct kith_bytes label)
+{
+	return is_word(label, "_tcp") || is_word(label, "_udp");
+}
+
+bool kith_dns_name_take_port(struct kith_dns_meaning *m)
+{
+	struct kith_bytes rest = m->tag;
+	const struct kith_bytes first = take_label(&rest);
+
+	if (!m->has_tag || !is_underscored(first) || (!is_protocol(first) && !is_protocol(take_label(&rest))))
+		return false;
+	m->port = is_protocol(first) ? (struct kith_bytes){} : bare(first);
+	m->has_port = m->is_srv = true;
+	m->tag = rest;
+	m->has_tag = rest.len > 0;
+	return true;
+}
+
 bool kith_dns_name_is_searched(const struct kith_dns_name *name, const struct kith_dns_name *domains,
 			       size_t domain_count)
 {

@@ -5,7 +5,7 @@
  *
  *	a domain of ours:	NODE.node[.ZONE]	[TAG.]...SERVICE.service[.ZONE]
  *				_SERVICE._TAG[.service][.ZONE]	HEX.addr[.ZONE]	ns	ZONE
- *				LIST.query	_LIST._tcp.query
+ *				LIST.query	_LIST._tcp.query	_PORT._tcp.[TAG.]...SERVICE.service
  *	the reverse trees:	4.3.2.1.in-addr.arpa	... .ip6.arpa
  *
  * This looks at the words alone; whether there is such a node or zone is dns_answer.c's to find. Letters
@@ -70,6 +70,9 @@ struct kith_dns_meaning {
 	bool is_in_network;       /* a reverse name in a configured network; `apex` is set */
 	struct kith_bytes name;   /* of node, service; or the tag of a TAG */
 	struct kith_bytes tag;
+	const char *list_tags;    /* those of a failover list's entry, once that has replaced it; or NULL */
+	bool has_port;            /* see kith_dns_name_take_port() */
+	struct kith_bytes port;   /* its name; empty: any named port */
 	struct kith_bytes zone;   /* empty: none was named */
 	struct kith_addr addr;
 	char text[3 * KITH_DNS_NAME_MAX]; /* what the above point to, if not to the name that was read */
@@ -78,6 +81,10 @@ struct kith_dns_meaning {
 /* `name` is well-formed, and borrowed by the meaning. */
 void kith_dns_name_mean(struct kith_dns_meaning *m, const struct kith_dns_name *name,
 			const struct kith_dns_name *domains, size_t domain_count);
+
+/* Gives a SERVICE its second meaning, in which the first labels are no tags: _PORT._tcp names a port,
+ * and _tcp lies above such names. _udp means the same. Returns false if there is no such meaning. */
+bool kith_dns_name_take_port(struct kith_dns_meaning *m);
 
 /* Refines a FOREIGN or REVERSE meaning if the name lies in one of the networks. The result is APEX for the
  * top of the reverse zone, KEYWORD for a partial address, REVERSE for a whole one, and else NOTHING. */

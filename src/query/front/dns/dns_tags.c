@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/front/dns/dns_tags.h"
 #include "base/ascii.h"
+#include "base/check.h"
 #include "query/front/dns/dns_name.h"
 
 #include <string.h>
@@ -34,8 +35,7 @@ enum kith_dns_match kith_dns_match_tags(struct kith_bytes tags, struct kith_byte
 
 	if (has_tag(tags, labels))
 		return KITH_DNS_MATCH_ONE;
-	if (labels.len > KITH_DNS_NAME_MAX) /* the tag of a failover list */
-		return KITH_DNS_MATCH_NONE;
+	KITH_ASSERT(labels.len <= KITH_DNS_NAME_MAX);
 	is_left[labels.len] = true;
 	for (struct kith_bytes rest = labels; rest.len > 0; rest.len--) {
 		for (size_t at = 0; is_left[rest.len] && kith_text_next(tags, &at, &tag);) {
