@@ -119,6 +119,24 @@ int kith_tcp_result(int fd)
 	return ECONNREFUSED;
 }
 
+int kith_udp_test(const struct kith_addr *to)
+{
+	struct sockaddr_storage s;
+	const socklen_t len = kith_sockaddr_write(to, &s);
+	const int fd = socket(s.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return -1;
+	if (connect(fd, (struct sockaddr *)&s, len) == 0) {
+		if (kith_tcp_result(fd) == ECONNREFUSED) /* it would answer itself */
+			errno = ECONNREFUSED;
+		else if (send(fd, "", 0, 0) == 0)
+			return fd;
+	}
+	close(fd);
+	return -1;
+}
+
 int kith_socket_listen(int fd)
 {
 	int error;

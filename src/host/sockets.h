@@ -61,6 +61,8 @@ int kith_tcp_test(const struct kith_addr *to);
 /* Returns 0 or the errno of a connection whose socket has become writable. If nothing listens on a local
  * port, the kernel may connect the socket to itself. That counts as refused; close() frees the port. */
 int kith_tcp_result(int fd);
+/* Sends an empty datagram from a new connected socket, and returns that socket, or -1 with errno. */
+int kith_udp_test(const struct kith_addr *to);
 /* Makes fd a listener with short segments and returns it, or closes it and returns -1 with errno.
  * fd may be -1. */
 int kith_socket_listen(int fd);

@@ -3,11 +3,9 @@
  * fails or stays silent for a moment, and the earlier attempts go on (RFC 8305, section 5). */
 #include "base/addr.h"
 #include "daemon/checks/checker.h"
-#include "daemon/net/resolve.h"
 #include "fetch/words.h"
 #include "host/sockets.h"
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -52,17 +50,10 @@ static int dial(struct kith_job *job, const struct kith_addr *a)
 	return 0;
 }
 
-static void say_of(struct kith_job *job, const struct kith_addr *a, const char *why)
-{
-	char text[KITH_ADDR_TEXT_MAX];
-
-	kith_job_say(job, kith_addr_print(a, text, sizeof text), why);
-}
-
 static void fail_at(struct kith_job *job, const struct kith_addr *a, int error)
 {
 	job->is_refused |= error == ECONNREFUSED;
-	say_of(job, a, strerror(error));
+	kith_job_say_of(job, a, strerror(error));
 }
 
 /* Shortens the delay so that every address starts within the time-out. */
@@ -111,7 +102,7 @@ static void on_connected(struct ev_loop *, ev_io *io, int)
 
 	hang_up(job, io);
 	if (error == 0) {
-		say_of(job, a, "connected");
+		kith_job_say_of(job, a, "connected");
 		kith_job_done(job, KITH_SERVICE_PASSING);
 	} else {
 		fail_at(job, a, error);
@@ -119,44 +110,12 @@ static void on_connected(struct ev_loop *, ev_io *io, int)
 	}
 }
 
-static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
-			const char *why)
-{
-	struct kith_job *job = kith_job_find(ctx, ticket);
-
-	if (job == NULL)
-		return; /* it took too long */
-	if (why == kith_resolver_shortage || (count == 0 && kith_lacks_descriptors())) {
-		kith_job_skip(job, kith_resolver_shortage);
-		return;
-	}
-	job->addr_count = (uint32_t)(count < KITH_JOB_ADDRS ? count : KITH_JOB_ADDRS);
-	memcpy(job->addrs, addrs, job->addr_count * sizeof *addrs);
-	kith_job_say(job, job->check.target, why);
-	dial_next(job);
-}
-
 static void start(struct kith_job *job)
 {
-	char host[KITH_CHECK_TARGET_MAX + 1];
-	const char *target = job->check.target, *colon = strrchr(target, ':');
-
 	ev_init(&job->stagger, on_silence);
 	job->stagger.data = job;
-	if (kith_addr_scan(target, 0, &job->addrs[0]) == 0) {
-		job->addr_count = 1;
-		dial_next(job);
-	} else {
-		/* The resolver's error explains more than the check's time-out would. */
-		const struct kith_resolver_question question = {
-			.host = host, .port = (uint16_t)strtoul(colon + 1, NULL, 10),
-			.patience_s = .95 * job->check.timeout_ms / 1e3,
-			.on_resolved = on_resolved, .ctx = job->checker, .ticket = job->token};
-
-		memcpy(host, target, (size_t)(colon - target));
-		host[colon - target] = '\0';
-		kith_resolver_submit(job->checker->resolver, &question);
-	}
+	kith_job_resolve(job);
 }
 
-const struct kith_check_way kith_check_way_tcp = {.start = start, .stop = stop, .late = "no connection"};
+const struct kith_check_way kith_check_way_tcp = {
+	.start = start, .try_addrs = dial_next, .stop = stop, .late = "no connection"};

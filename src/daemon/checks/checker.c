@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/checks/checker.h"
+#include "base/addr.h"
 #include "base/text.h"
+#include "daemon/net/resolve.h"
 #include "fetch/words.h"
 #include "host/clock.h"
 #include <arpa/inet.h>
@@ -19,6 +21,8 @@ static const struct kith_check_way *way_of(const struct kith_check *check)
 {
 	if (check->kind == KITH_CHECK_TCP && !check->uses_tls)
 		return &kith_check_way_tcp;
+	if (check->kind == KITH_CHECK_UDP)
+		return &kith_check_way_udp;
 	return check->kind == KITH_CHECK_EXEC ? &kith_check_way_exec : &kith_check_way_http;
 }
 
@@ -34,6 +38,13 @@ void kith_job_say(struct kith_job *job, const char *what, const char *why)
 		kith_text_str(&t, ": ");
 	kith_text_str(&t, why);
 	job->len = t.len;
+}
+
+void kith_job_say_of(struct kith_job *job, const struct kith_addr *a, const char *why)
+{
+	char text[KITH_ADDR_TEXT_MAX];
+
+	kith_job_say(job, kith_addr_print(a, text, sizeof text), why);
 }
 
 static void end(struct kith_job *job)
@@ -137,6 +148,44 @@ struct kith_job *kith_job_find(const struct kith_checker *checker, uint64_t toke
 	return NULL;
 }
 
+static void on_resolved(void *ctx, uint64_t ticket, const struct kith_addr *addrs, size_t count,
+			const char *why)
+{
+	struct kith_job *job = kith_job_find(ctx, ticket);
+
+	if (job == NULL)
+		return; /* it took too long */
+	if (why == kith_resolver_shortage || (count == 0 && kith_lacks_descriptors())) {
+		kith_job_skip(job, kith_resolver_shortage);
+		return;
+	}
+	job->addr_count = (uint32_t)(count < KITH_JOB_ADDRS ? count : KITH_JOB_ADDRS);
+	memcpy(job->addrs, addrs, job->addr_count * sizeof *addrs);
+	kith_job_say(job, job->check.target, why);
+	job->way->try_addrs(job);
+}
+
+void kith_job_resolve(struct kith_job *job)
+{
+	char host[KITH_CHECK_TARGET_MAX + 1];
+	const char *target = job->check.target, *colon = strrchr(target, ':');
+
+	if (kith_addr_scan(target, 0, &job->addrs[0]) == 0) {
+		job->addr_count = 1;
+		job->way->try_addrs(job);
+	} else {
+		/* The resolver's error explains more than the check's time-out would. */
+		const struct kith_resolver_question question = {
+			.host = host, .port = (uint16_t)strtoul(colon + 1, NULL, 10),
+			.patience_s = .95 * job->check.timeout_ms / 1e3,
+			.on_resolved = on_resolved, .ctx = job->checker, .ticket = job->token};
+
+		memcpy(host, target, (size_t)(colon - target));
+		host[colon - target] = '\0';
+		kith_resolver_submit(job->checker->resolver, &question);
+	}
+}
+
 /* Replaces a port's name by its number. Returns false, and ends the job, if it has none. */
 static bool resolve_port(struct kith_job *job)
 {
@@ -145,14 +194,14 @@ static bool resolve_port(struct kith_job *job)
 	const struct servent *known;
 	char *port;
 
-	if (job->check.kind != KITH_CHECK_TCP && job->check.kind != KITH_CHECK_GRPC)
+	if (job->check.kind == KITH_CHECK_HTTP || job->check.kind == KITH_CHECK_EXEC)
 		return true;
 	port = (char *)memrchr(target, ':', len) + 1;
 	if (isdigit((unsigned char)*port))
 		return true;
 	snprintf(rest, sizeof rest, "%s", target + len);
 	target[len] = '\0';
-	known = getservbyname(port, "tcp");
+	known = getservbyname(port, job->check.kind == KITH_CHECK_UDP ? "udp" : "tcp");
 	if (known != NULL) {
 		snprintf(port, sizeof job->check.target - (size_t)(port - target), "%u%s",
 			 ntohs((uint16_t)known->s_port), rest);

@@ -4,6 +4,7 @@
  * own way:
  *
  *	check_tcp.c    a connection, in the loop
+ *	check_udp.c    a datagram, in the loop
  *	check_exec.c   a process of its own, with its group
  *	check_http.c   HTTP, gRPC and TLS: asked of kith-check, since kithd is to link no libcurl
  *
@@ -55,8 +56,8 @@ struct kith_job {
 	bool is_early; /* it began before kith_checker_started() */
 	struct kith_check check;
 	ev_timer timeout;
-	ev_io io;                              /* EXEC: the output; fd -1: none */
-	struct kith_addr addrs[KITH_JOB_ADDRS]; /* TCP: left to be tried, from `at` on */
+	ev_io io;                              /* EXEC: the output; UDP: the socket; fd -1: none */
+	struct kith_addr addrs[KITH_JOB_ADDRS]; /* TCP, UDP: left to be tried, from `at` on */
 	uint32_t addr_count, at;
 	ev_io dials[KITH_JOB_ADDRS];           /* TCP: active while connecting to that address */
 	ev_timer stagger;                      /* TCP: starts the next address */
@@ -70,14 +71,17 @@ struct kith_job {
 struct kith_check_way {
 	/* May end it at once. */
 	void (*start)(struct kith_job *job);
+	/* Tries job->addrs, which kith_job_resolve() has filled. */
+	void (*try_addrs)(struct kith_job *job);
 	/* Gives back what start() took. NULL: nothing. */
 	void (*stop)(struct kith_job *job);
-	/* Called at the time-out; optional. Returns true if it has skipped or prolonged the job. */
+	/* Called at the time-out; optional. Returns true if it has ended or prolonged the job. */
 	bool (*excuse)(struct kith_job *job);
 	const char *late; /* what is said when it takes too long: "... within 10.000 s" */
 	double grace_s;   /* beyond the time-out of the check */
 };
-extern const struct kith_check_way kith_check_way_tcp, kith_check_way_exec, kith_check_way_http;
+extern const struct kith_check_way kith_check_way_tcp, kith_check_way_udp, kith_check_way_exec,
+	kith_check_way_http;
 
 struct kith_checker {
 	struct kith_host *host;
@@ -90,6 +94,8 @@ struct kith_checker {
 	bool is_started, is_stopping;
 };
 
+/* Finds the addresses of the target HOST:PORT, and calls way->try_addrs() now or later. */
+void kith_job_resolve(struct kith_job *job);
 /* Starts the job's time-out from now. */
 void kith_job_start_timeout(struct kith_job *job);
 /* Gives a job more time, and counts the delay as a skipped run. */
@@ -102,6 +108,7 @@ void kith_job_skip(struct kith_job *job, const char *why);
 void kith_job_fail(struct kith_job *job, const char *what, int error);
 /* In place of the output; what does not fit is cut. */
 void kith_job_say(struct kith_job *job, const char *what, const char *why);
+void kith_job_say_of(struct kith_job *job, const struct kith_addr *a, const char *why);
 struct kith_job *kith_job_find(const struct kith_checker *checker, uint64_t token);
 
 /* check_exec.c: a process ended; before it is reaped, so that its group is still its own. */

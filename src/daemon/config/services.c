@@ -51,7 +51,7 @@ static const char *comment_hint(const struct kith_conf_service *s)
 {
 	static const enum kith_field_id ids[] = {KITH_FIELD_CHECK_TCP, KITH_FIELD_CHECK_HTTP,
 						 KITH_FIELD_CHECK_GRPC, KITH_FIELD_CHECK_METHOD,
-						 KITH_FIELD_CHECK_TLS_NAME};
+						 KITH_FIELD_CHECK_TLS_NAME, KITH_FIELD_CHECK_UDP};
 	const char *hint = "";
 
 	for (size_t i = 0; i < sizeof ids / sizeof *ids; i++)

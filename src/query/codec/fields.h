@@ -72,7 +72,9 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	X(CHECK_GRPC, "grpc", TEXT, 1, KITH_CHECK_TARGET_MAX, "check.grpc", 1, "", \
 	  NO_LABEL, SHARED, "check-grpc", "TARGET", "", "check the gRPC health of [HOST:]PORT[/SERVICE]") \
 	X(CHECK_TAG, "tag", PAIRS, 1, KITH_FIELD_TEXT_MAX, "check.tag.", KITH_CHECKS_MAX, "", \
-	  LABEL, SHARED, "check-tag", "TAG=URL", "", "have the tag while the URL answers with 2xx")
+	  LABEL, SHARED, "check-tag", "TAG=URL", "", "have the tag while the URL answers with 2xx") \
+	X(CHECK_UDP, "udp", TEXT, 1, KITH_CHECK_TARGET_MAX, "check.udp", 1, "", \
+	  NO_LABEL, SHARED, "check-udp", "[HOST:]PORT", "", "check that the UDP port refuses no datagram")
 
 /* Arguments of each check. */
 #define KITH_CHECK_FIELDS(X) \

@@ -123,7 +123,7 @@ static bool read_kind(struct kith_value map, enum kith_check_kind *out, char *wh
 				*out = (enum kith_check_kind)i;
 				return true;
 			}
-	return object(why, size, "kind", "must be tcp, http, grpc, exec or ttl");
+	return object(why, size, "kind", "must be tcp, udp, http, grpc, exec or ttl");
 }
 
 static bool read_initial(struct kith_value map, enum kith_service_health *out, char *why, size_t size)
@@ -232,7 +232,7 @@ static bool fit_target(struct kith_check *check, char *why, size_t size)
 	const char *must_be = "must be omitted for kind ttl";
 	bool fits = check->target[0] == '\0';
 
-	if (check->kind == KITH_CHECK_TCP) {
+	if (check->kind == KITH_CHECK_TCP || check->kind == KITH_CHECK_UDP) {
 		fits = kith_target_fit_tcp(check->target);
 		must_be = "must be HOST:PORT, or a port";
 	} else if (check->kind == KITH_CHECK_GRPC) {
@@ -268,6 +268,8 @@ static bool read_tag(struct kith_value map, struct kith_check *c, char *why, siz
 		return object(why, size, "tag", "must name a tag of letters, digits, '-', '_' and '.'");
 	if (c->kind == KITH_CHECK_TTL)
 		return object(why, size, "tag", "needs another kind than ttl");
+	if (c->kind == KITH_CHECK_UDP)
+		return object(why, size, "tag", "needs another kind than udp, which passes on silence");
 	if (c->failures != 1 || c->warn_after != 0 || c->initial != KITH_SERVICE_CRITICAL ||
 	    c->deregister_after_ms != 0)
 		return object(why, size, "tag",

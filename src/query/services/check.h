@@ -18,7 +18,8 @@
 	X(HTTP, http, "target, a URL, returns 2xx; 429 is a warning") \
 	X(EXEC, exec, "target, a shell command, exits with 0; 1 is a warning") \
 	X(TTL, ttl, "the service reports its health within each interval") \
-	X(GRPC, grpc, "target, HOST:PORT[/SERVICE], answers gRPC's health check with SERVING")
+	X(GRPC, grpc, "target, HOST:PORT[/SERVICE], answers gRPC's health check with SERVING") \
+	X(UDP, udp, "target, HOST:PORT, answers an empty datagram or stays silent")
 /* A command may fill a line of kith.conf; other targets end at KITH_CHECK_TARGET_MAX. */
 enum { KITH_CHECK_COMMAND_MAX = 4096 };
 enum { KITH_CHECK_TAG_MAX = 63 }; /* a label of DNS */

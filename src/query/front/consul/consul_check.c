@@ -9,7 +9,7 @@
 static const struct kind {
 	const char *field, *name;
 	const char *tls_field; /* or NULL */
-} kinds[] = {{"HTTP", "http", NULL}, {"TCP", "tcp", "TCPUseTLS"}, {"GRPC", "grpc", "GRPCUseTLS"}};
+} kinds[] = {{"HTTP", "http", NULL}, {"TCP", "tcp", "TCPUseTLS"}, {"UDP", "udp", NULL}, {"GRPC", "grpc", "GRPCUseTLS"}};
 
 bool kith_consul_take_ms(struct reading *g, struct kith_value map, const char *key, uint64_t *out)
 {
@@ -112,7 +112,8 @@ static bool is_kind(const struct kind *kind, const char *field)
 
 static bool can_use_tls(struct kith_value check, const struct kind *kind)
 {
-	return kind != NULL && (kind->tls_field == NULL || is_set(check, kind->tls_field));
+	return is_kind(kind, "HTTP") ||
+	       (kind != NULL && kind->tls_field != NULL && is_set(check, kind->tls_field));
 }
 
 /* As in Consul, a field of another kind has no effect. Clients send the method GET with any kind. */
@@ -146,9 +147,10 @@ static bool write_target(struct reading *g, struct kith_value check, const struc
 		return false;
 	if (can_use_tls(check, kind))
 		pass(g, check, "TLSServerName", "tls_name");
-	if (kind->tls_field != NULL) {
-		pass(g, check, kind->field, "target");
+	if (kind->tls_field != NULL)
 		pass(g, check, kind->tls_field, "tls");
+	if (!is_kind(kind, "HTTP")) {
+		pass(g, check, kind->field, "target");
 		return true;
 	}
 	kith_write_key(&g->w, "target");
