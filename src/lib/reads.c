@@ -108,6 +108,17 @@ bool kith_node_drain(const struct kith_node *n, const struct kith_mid *mid, stru
 	return true;
 }
 
+enum kith_boot kith_node_boot(const struct kith_node *n, const struct kith_mid *mid)
+{
+	const struct kith_peer *p = kith_peer_find(n, mid);
+
+	if (p == NULL || p->record->body.proto_max < KITH_MEMBER_BOOT_PROTOCOL)
+		return KITH_BOOT_UNKNOWN;
+	if ((p->record->body.flags & KITH_MEMBER_NEW_BOOT) != 0)
+		return KITH_BOOT_NEW;
+	return (p->record->body.flags & KITH_MEMBER_SAME_BOOT) != 0 ? KITH_BOOT_SAME : KITH_BOOT_UNKNOWN;
+}
+
 int kith_tag_next(struct kith_bytes tags, size_t *at, struct kith_bytes *key,
 		  struct kith_bytes *value)
 {

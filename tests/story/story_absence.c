@@ -293,6 +293,27 @@ static void the_end_and_the_reason_of_a_drain_outlast_a_peers_restart(void **)
 	cluster_free(&c);
 }
 
+static void peers_learn_whether_a_start_followed_a_boot(void **)
+{
+	struct cluster *c = story_joined(2, 15205);
+	const struct kith_member host = member_of(c, 1, 1);
+	const enum kith_boot all[] = {KITH_BOOT_NEW, KITH_BOOT_SAME, KITH_BOOT_UNKNOWN};
+
+	assert_int_equal(kith_node_boot(cluster_node(c, 0), &host.mid), KITH_BOOT_UNKNOWN);
+	assert_int_equal(kith_node_boot(cluster_node(c, 0), &(struct kith_mid){}), KITH_BOOT_UNKNOWN);
+	assert_int_equal(kith_node_set_boot(cluster_node(c, 1), cluster_clock(c, 1), 3), KITH_EINVAL);
+	for (uint32_t i = 0; i < 3; i++) {
+		for (int repeat = 0; repeat < 2; repeat++)
+			assert_int_equal(kith_node_set_boot(cluster_node(c, 1), cluster_clock(c, 1), all[i]), 0);
+		process_tick(&c->nodes[1]);
+		cluster_run(c, S);
+		assert_int_equal(kith_node_boot(cluster_node(c, 0), &host.mid), all[i]);
+		assert_int_equal(member_of(c, 0, 1).seq, host.seq + i + 1);
+		assert_false(member_of(c, 0, 1).shutdown);
+	}
+	cluster_free(&c);
+}
+
 static void the_first_record_has_an_earlier_drain(void **state)
 {
 	struct cluster *c = story_new(1, 15203);
@@ -323,6 +344,7 @@ int main(void)
 		cmocka_unit_test(a_drain_and_its_end_reach_all_members),
 		cmocka_unit_test(a_drain_outlasts_a_shutdown_and_a_peers_restart),
 		cmocka_unit_test(the_end_and_the_reason_of_a_drain_outlast_a_peers_restart),
+		cmocka_unit_test(peers_learn_whether_a_start_followed_a_boot),
 		cmocka_unit_test(the_first_record_has_an_earlier_drain),
 	};
 

@@ -160,6 +160,7 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	const char *name = kith_reply_text(r, member, "name", "?");
 	const char *id = kith_reply_text(r, member, "id", "?");
 	const char *hint = kith_reply_text(r, r->root, "hint", "");
+	const char *returned = kith_reply_text(r, r->root, "returned.message", "");
 	const char *unseen = kith_reply_bool(member, "restored", false) ? "before the restart" : "never";
 	char age[KITH_AGE_TEXT_MAX], when[40], clean[LINE_MAX_LEN];
 
@@ -179,6 +180,8 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	if (!is_revoked && !kith_reply_bool(member, "self", false))
 		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : unseen,
 			strcmp(age, "-") != 0 ? " ago" : "");
+	if (*returned != '\0')
+		fprintf(c->out, "%s  while away    %s\n", indent, kith_clean(returned, clean, sizeof(clean)));
 	print_drain(c, r, member, indent);
 	print_rights(c, r, member, indent);
 	fprintf(c->out, "%s  verdict       %s\n", indent,

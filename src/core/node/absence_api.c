@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Declares what this member's absence means. members/isolation.c, flap.c and sweep.c act on
- * node.absence. The core only carries a drain. */
+ * node.absence. The core only carries a drain and a boot. */
 #include "base/bytes.h"
 #include "base/text.h"
 #include "core/node/node.h"
@@ -17,6 +17,25 @@ int kith_node_set_absence(struct kith_node *n, kith_us now, enum kith_absence_mo
 	if (mode == kith_member_body_absence(&n->own->body))
 		return 0;
 	kith_member_body_set_absence(&n->own->body, mode);
+	kith_own_sign(n, KITH_OWN_TAGS);
+	return 0;
+}
+
+int kith_node_set_boot(struct kith_node *n, kith_us now, enum kith_boot boot)
+{
+	uint8_t flags;
+
+	if (n == NULL || (unsigned)boot > KITH_BOOT_SAME)
+		return KITH_EINVAL;
+	kith_core_enter(n, now);
+	if (n->own->is_over)
+		return KITH_ESTATE;
+	flags = (uint8_t)((n->own->body.flags & ~(KITH_MEMBER_NEW_BOOT | KITH_MEMBER_SAME_BOOT)) |
+			  (boot == KITH_BOOT_NEW ? KITH_MEMBER_NEW_BOOT : 0) |
+			  (boot == KITH_BOOT_SAME ? KITH_MEMBER_SAME_BOOT : 0));
+	if (flags == n->own->body.flags)
+		return 0;
+	n->own->body.flags = flags;
 	kith_own_sign(n, KITH_OWN_TAGS);
 	return 0;
 }

@@ -4,6 +4,7 @@
 
 #include "query/state/diagnosis.h"
 #include "query/state/expiry.h"
+#include "query/state/returns.h"
 #include "query/state/revoked.h"
 #include "query/codec/when.h"
 
@@ -67,6 +68,16 @@ static void write_why(struct kith_writer *w, const struct kith_why *why)
 	kith_write_key_u64(w, "need", why->need);
 	kith_write_key_u64(w, "epoch", why->epoch);
 	kith_write_key_u64(w, "seq", why->seq);
+	kith_write_end(w);
+}
+
+static void write_return(struct kith_writer *w, const struct kith_return *back)
+{
+	if (back == NULL)
+		return;
+	kith_write_key_map(w, "returned");
+	kith_write_key_text(w, "cause", back->cause);
+	kith_write_key_text(w, "message", back->message);
 	kith_write_end(w);
 }
 
@@ -169,6 +180,7 @@ void kith_native_why(struct kith_request *r)
 	kith_write_key_text(&r->w, "verdict", d->word);
 	kith_write_key_text(&r->w, "message", d->text);
 	kith_write_key_text(&r->w, "hint", kith_diagnosis_hint(r->s, &m, d, hint));
+	write_return(&r->w, kith_member_return(r->s->host.node, &m));
 	kith_write_key_namesakes(r, &m);
 	kith_write_key_array(&r->w, "why");
 	while (kith_node_why(r->s->host.node, &m.mid, &cursor, &why))
