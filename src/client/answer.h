@@ -31,7 +31,7 @@ struct kith_row {
 	uint64_t hash;    /* of a service, for picks */
 	uint64_t digest;  /* of all that a program can see, but the round-trip time */
 	uint32_t arrival; /* its place among the changes */
-	uint8_t weight_percent; /* of a service that is warming up; else 0 */
+	uint8_t weight_percent; /* of a service with a warm-up or a share; else 0 */
 	uint8_t rank;           /* see struct kith_client_detail */
 	char reason[16];
 	uint32_t reason_digest;

@@ -61,13 +61,14 @@ static void add_tags(struct kith_text *t, struct kith_bytes tags, struct kith_by
 static void add_meta(struct kith_text *t, struct kith_bytes meta, struct kith_bytes others,
 		     const char *verb, const char *changed)
 {
-	const bool is_warming = kith_weight_percent_of(meta) + kith_weight_percent_of(others) > 0;
+	const bool is_derived = kith_weight_percent_of(meta) + kith_weight_percent_of(others) > 0 ||
+				kith_share_of(meta) + kith_share_of(others) > 0;
 	struct kith_bytes key, value, other_key, other_value;
 
 	for (size_t at = 0; !t->cut && kith_meta_next_shown(meta, &at, &key, &value);) {
 		bool is_in_both = false;
 
-		if (is_warming && kith_bytes_are(key, kith_meta_fields[KITH_META_WEIGHTS].key))
+		if (is_derived && kith_bytes_are(key, kith_meta_fields[KITH_META_WEIGHTS].key))
 			continue;
 		for (size_t each = 0;
 		     !is_in_both && kith_meta_next_shown(others, &each, &other_key, &other_value);)
@@ -82,8 +83,8 @@ static void add_meta(struct kith_text *t, struct kith_bytes meta, struct kith_by
 void kith_difference_add(struct kith_difference *sum, const struct kith_service *before,
 			 const struct kith_service *after)
 {
-	const bool was_warming = kith_weight_percent_of(before->meta) != 0;
-	const bool is_warming = kith_weight_percent_of(after->meta) != 0;
+	const bool was_warming = kith_full_weight_of(before->meta, before->weight) != 0;
+	const bool is_warming = kith_full_weight_of(after->meta, after->weight) != 0;
 	const uint32_t ended_s = kith_meta_drained_until_s(before);
 	struct kith_text t = {
 		.buf = sum->text, .size = sizeof(sum->text), .len = strlen(sum->text)};
@@ -92,7 +93,7 @@ void kith_difference_add(struct kith_difference *sum, const struct kith_service 
 	add_tags(&t, before->tags, after->tags, " removed");
 	add_phrase(&t, is_warming && !was_warming, "warm-up begun");
 	add_phrase(&t, was_warming && !is_warming, "warm-up ended");
-	if (!was_warming && !is_warming)
+	if (!was_warming && !is_warming && kith_share_of(after->meta) == 0)
 		add_numbers(&t, "weight", before->weight, after->weight);
 	add_numbers(&t, "port", before->port, after->port);
 	add_phrase(&t, !kith_bytes_equal(before->ports, after->ports), "named ports changed");

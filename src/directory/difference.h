@@ -9,7 +9,7 @@
 enum { KITH_DIFFERENCE_BYTES = 160 };
 
 struct kith_difference {
-	/* Only a warm-up has taken a step, or marks have changed that no answer shows. */
+	/* Only a warm-up or a share has moved the weight, or marks have changed that no answer shows. */
 	bool is_minor;
 	/* Such as "tag v2 added, weight from 1 to 5". It omits the health, the drain and the note. */
 	char text[KITH_DIFFERENCE_BYTES];

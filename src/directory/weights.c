@@ -38,6 +38,29 @@ kith_us kith_warm_up_us(struct kith_bytes meta)
 		       : 0;
 }
 
+uint8_t kith_share_parse(struct kith_bytes text)
+{
+	uint64_t percent;
+
+	if (text.len > 0 && text.p[text.len - 1] == '%')
+		text.len--;
+	return kith_decimal_parse(text, KITH_SHARE_PERCENT_MAX, &percent) ? (uint8_t)percent : 0;
+}
+
+uint8_t kith_share_of(struct kith_bytes meta)
+{
+	return kith_share_parse(kith_meta_get(meta, KITH_META_SHARE));
+}
+
+uint16_t kith_full_weight_of(struct kith_bytes meta, uint16_t weight)
+{
+	uint64_t full;
+
+	if (kith_decimal_parse(kith_meta_get(meta, KITH_META_FULL_WEIGHT), UINT16_MAX, &full))
+		return (uint16_t)full;
+	return kith_weight_percent_of(meta) != 0 && kith_share_of(meta) == 0 ? weight : 0;
+}
+
 uint8_t kith_weight_percent_of(struct kith_bytes meta)
 {
 	uint64_t percent;

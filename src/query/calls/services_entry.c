@@ -8,6 +8,7 @@
 #include "directory/external.h"
 #include "directory/grade.h"
 #include "directory/meta.h"
+#include "directory/weights.h"
 #include "query/services/overrides.h"
 #include "query/state/absence.h"
 
@@ -84,6 +85,21 @@ static void write_marks(struct kith_writer *w, const struct kith_service *s)
 		kith_write_key_unix(w, "drained_until", until_s);
 }
 
+static void write_weight(struct kith_writer *w, const struct kith_offer *offer)
+{
+	const struct kith_service *s = &offer->service;
+	const bool may_warm_up = offer->weight_percent != 0 || offer->share_percent != 0;
+	const uint16_t full = may_warm_up ? kith_full_weight_of(s->meta, s->weight) : 0;
+
+	kith_write_key_u64(w, "weight", s->weight);
+	if (offer->weight_percent != 0)
+		kith_write_key_u64(w, "weight_percent", offer->weight_percent);
+	if (full != 0)
+		kith_write_key_u64(w, "full_weight", full);
+	if (offer->share_percent != 0)
+		kith_write_key_u64(w, "share_percent", offer->share_percent);
+}
+
 static void write_rtt(struct kith_request *r, const struct kith_offer *offer)
 {
 	const uint32_t rtt_us = kith_near_rtt(&r->s->near, r->s->host.directory, offer->member);
@@ -154,9 +170,7 @@ void kith_write_service(struct kith_request *r, const struct kith_offer *offer)
 	kith_write_key(w, "tags");
 	kith_write_texts(w, s->tags);
 	write_meta(w, s->meta);
-	kith_write_key_u64(w, "weight", s->weight);
-	if (offer->weight_percent != 0)
-		kith_write_key_u64(w, "weight_percent", offer->weight_percent);
+	write_weight(w, offer);
 	kith_write_key_text(w, "health", kith_service_health_name(s->health));
 	if (s->health_since != 0)
 		kith_write_key_unix(w, "health_since", s->health_since);

@@ -4,6 +4,7 @@
 #include "query/calls/services.h"
 #include "query/services/losses.h"
 #include "query/services/overrides.h"
+#include "query/services/share.h"
 
 void kith_services_write_warning(struct kith_request *r, const char *id,
 				 const struct kith_losses *losses)
@@ -14,8 +15,9 @@ void kith_services_write_warning(struct kith_request *r, const char *id,
 		"; a registration replaces the whole definition, so repeat all of it";
 	static const char overridden[] =
 		"the operator overrides its weight, tags or meta; see kith override";
-	char place[KITH_MISPLACED_BYTES];
-	char text[sizeof(place) + sizeof(*losses) + sizeof(cure) + sizeof(overridden) + 2];
+	char place[KITH_MISPLACED_BYTES], doubt[KITH_SHARE_DOUBT_BYTES];
+	char text[sizeof(place) + sizeof(*losses) + sizeof(cure) + sizeof(overridden) +
+		  sizeof(doubt) + 4];
 	struct kith_text t;
 
 	kith_text_init(&t, text, sizeof(text));
@@ -30,6 +32,10 @@ void kith_services_write_warning(struct kith_request *r, const char *id,
 	if (d != NULL && kith_override_of(offers, id) != NULL) {
 		kith_text_str(&t, t.len > 0 ? "; " : "");
 		kith_text_str(&t, overridden);
+	}
+	if (d != NULL && kith_share_describe_doubt(offers, d, doubt)) {
+		kith_text_str(&t, t.len > 0 ? "; " : "");
+		kith_text_str(&t, doubt);
 	}
 	if (t.len > 0)
 		kith_write_key_text(&r->w, "warning", text);

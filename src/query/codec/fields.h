@@ -46,7 +46,9 @@ enum { KITH_FIELD_TEXT_MAX = 4096, KITH_FIELD_VALUES_MAX = 64 }; /* in kith.conf
 	X(WARNING_WEIGHT, "warning_weight", NUMBER, 0, UINT16_MAX, "warning-weight", 1, "", \
 	  LABEL, SHARED, "warning-weight", "N", "", "the weight during a warning (default: the same)") \
 	X(WARM_UP, "warm_up_ms", DURATION, 0, 86400 * KITH_SECOND, "warm-up", 1, "", \
-	  LABEL, SHARED, "warm-up", "DUR", "", "raise the share to the weight over this time") \
+	  LABEL, SHARED, "warm-up", "DUR", "", "raise the weight gradually over this time") \
+	X(SHARE, "share", TEXT, 1, KITH_FIELD_TEXT_MAX, "share", 1, "", \
+	  LABEL, SHARED, "share", "N%", "", "get this part of the traffic, instead of a weight") \
 	X(SOLE_TAG, "sole_tag", TEXT, 1, KITH_FIELD_TEXT_MAX, "sole-tag", 1, "", \
 	  LABEL, SHARED, "sole-tag", "TAG", "", "the checked tag that only one instance may have") \
 	X(EXTERNAL, "external", SWITCH, 0, 0, "external", 1, "", \

@@ -8,6 +8,7 @@
 #include "query/services/external_rules.h"
 #include "query/services/meta_write.h"
 #include "query/services/role.h"
+#include "query/services/share.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -443,6 +444,15 @@ static int read_sole_tag(struct reading *g, struct kith_value map)
 	return 0;
 }
 
+static int read_share(struct reading *g, struct kith_value map)
+{
+	const char *problem = kith_share_define(g->d, kith_value_get(map, "share"));
+	const bool is_argument = !kith_value_is(kith_value_get(map, "share"), KITH_TREE_NIL);
+
+	/* 2.1.0 stored any text under that key. */
+	return problem == NULL || g->is_stored ? 0 : object(g, is_argument ? "share" : "kith-share", problem);
+}
+
 /* --- the whole ------------------------------------------------------------------------------- */
 
 static int read_values(struct reading *g, struct kith_value map)
@@ -507,6 +517,8 @@ static int read_all(struct kith_value map, struct kith_definition *out, struct r
 		rc = read_warm_up(&g, map);
 	if (rc == 0)
 		rc = read_sole_tag(&g, map);
+	if (rc == 0)
+		rc = read_share(&g, map);
 	if (rc == 0)
 		rc = read_text(&g, map, "ignored", 0, KITH_IGNORED_MAX, d.ignored);
 	if (rc == 0 && !kith_roles_have_room(&d, g.is_stored))

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/services/override.h"
 #include "directory/directory.h"
+#include "directory/weights.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static const char *const kind_names[KITH_EDIT_KIND_COUNT] = {"tag", "untag", "meta", "unmeta"};
@@ -113,6 +115,24 @@ static bool read_weight(struct reading *g, struct kith_value map)
 		return refuse(g, "weight", kith_bytes_of(""), "must be 0 to 65535");
 	g->result.has_weight = true;
 	g->result.weight = (uint16_t)weight;
+	g->result.share_percent = 0;
+	return true;
+}
+
+static bool read_share(struct reading *g, struct kith_value map)
+{
+	const struct kith_value given = kith_value_get(map, "share");
+	struct kith_bytes text;
+
+	if (kith_value_is(given, KITH_TREE_NIL))
+		return true;
+	if (!kith_value_text(given, &text) || kith_share_parse(text) == 0)
+		return refuse(g, "share", kith_bytes_of(""), KITH_SHARE_RULE);
+	if (!kith_value_is(kith_value_get(map, "weight"), KITH_TREE_NIL))
+		return refuse(g, "share", kith_bytes_of(""), "replaces the weight; give only one of them");
+	g->result.has_weight = false;
+	g->result.weight = 0;
+	g->result.share_percent = kith_share_parse(text);
 	return true;
 }
 
@@ -122,7 +142,7 @@ int kith_override_read(struct kith_value map, struct kith_override *v,
 	struct reading g = {.result = *v};
 
 	kith_text_init(&g.why, why, KITH_OVERRIDE_WHY_BYTES);
-	if (!read_weight(&g, map))
+	if (!read_weight(&g, map) || !read_share(&g, map))
 		return KITH_EINVAL;
 	for (enum kith_edit_kind kind = 0; kind < KITH_EDIT_KIND_COUNT; kind++)
 		if (!read_edits(&g, map, kind))
@@ -153,8 +173,13 @@ static void write_edits(struct kith_writer *w, const struct kith_override *v,
 
 void kith_override_write(struct kith_writer *w, const struct kith_override *v)
 {
+	char share[KITH_SHARE_TEXT_SIZE];
+
 	if (v->has_weight)
 		kith_write_key_u64(w, "weight", v->weight);
+	snprintf(share, sizeof(share), "%u%%", v->share_percent);
+	if (v->share_percent != 0)
+		kith_write_key_text(w, "share", share);
 	for (enum kith_edit_kind kind = 0; kind < KITH_EDIT_KIND_COUNT; kind++)
 		write_edits(w, v, kind);
 }
@@ -164,9 +189,13 @@ void kith_override_describe(struct kith_text *t, const struct kith_override *v)
 	if (v->has_weight) {
 		kith_text_str(t, "weight ");
 		kith_text_u64(t, v->weight);
+	} else if (v->share_percent != 0) {
+		kith_text_str(t, "share ");
+		kith_text_u64(t, v->share_percent);
+		kith_text_str(t, "%");
 	}
 	for (uint32_t i = 0; i < v->count; i++) {
-		kith_text_str(t, i > 0 || v->has_weight ? ", " : "");
+		kith_text_str(t, i > 0 || kith_override_sets_weight(v) ? ", " : "");
 		kith_text_str(t, kind_names[v->edits[i].kind]);
 		kith_text_str(t, " ");
 		kith_text_str(t, v->edits[i].key);
@@ -189,13 +218,14 @@ bool kith_override_adds_to(const struct kith_override *v, const struct kith_over
 	for (const struct kith_edit *e = v->edits; e < v->edits + v->count; e++)
 		if ((e->kind == KITH_EDIT_TAG || e->kind == KITH_EDIT_META) && !has_edit(before, e))
 			return true;
-	return false;
+	return v->share_percent != 0 && before->share_percent == 0;
 }
 
 bool kith_override_is_same(const struct kith_override *a, const struct kith_override *b)
 {
 	bool is_same =
-		a->has_weight == b->has_weight && a->weight == b->weight && a->count == b->count;
+		a->has_weight == b->has_weight && a->weight == b->weight &&
+		a->share_percent == b->share_percent && a->count == b->count;
 
 	for (uint32_t i = 0; is_same && i < a->count; i++)
 		is_same = has_edit(b, &a->edits[i]);

@@ -39,22 +39,29 @@ struct kith_edit {
 struct kith_override {
 	bool has_weight;
 	uint16_t weight;
+	uint8_t share_percent; /* instead of a weight; 0: none */
 	uint32_t count;
 	struct kith_edit edits[KITH_OVERRIDE_EDITS_MAX]; /* at most one for each tag and key */
 };
 
-static inline bool kith_override_is_empty(const struct kith_override *v)
+static inline bool kith_override_sets_weight(const struct kith_override *v)
 {
-	return !v->has_weight && v->count == 0;
+	return v->has_weight || v->share_percent != 0;
 }
 
-/* Adds the keys "weight", "tag", "untag", "meta" and "unmeta" of a map to *v. A new edit of a tag or
- * a key replaces the earlier one. KITH_EINVAL with a sentence in `why`; then *v is unchanged. */
+static inline bool kith_override_is_empty(const struct kith_override *v)
+{
+	return !kith_override_sets_weight(v) && v->count == 0;
+}
+
+/* Adds the keys "weight", "share", "tag", "untag", "meta" and "unmeta" of a map to *v. A new edit of
+ * a tag or a key replaces the earlier one, and a weight and a share replace each other.
+ * KITH_EINVAL with a sentence in `why`; then *v is unchanged. */
 [[nodiscard]] int kith_override_read(struct kith_value map, struct kith_override *v,
 				     char why[KITH_OVERRIDE_WHY_BYTES]);
 /* Writes the same keys into an open map. */
 void kith_override_write(struct kith_writer *w, const struct kith_override *v);
-/* Returns true if *v publishes a tag or a meta value that *before does not. */
+/* Returns true if *v publishes a tag, a meta value or a share that *before does not. */
 bool kith_override_adds_to(const struct kith_override *v, const struct kith_override *before);
 /* The order of the edits does not count. */
 bool kith_override_is_same(const struct kith_override *a, const struct kith_override *b);

@@ -121,6 +121,18 @@ static bool restore_weights(struct kith_definition *d, const struct kith_service
 			: NULL);
 }
 
+static bool restore_share(struct kith_definition *d, const struct kith_service_def *registered,
+			  const struct kith_override *v)
+{
+	const char *key = kith_meta_fields[KITH_META_SHARE].key;
+	char text[KITH_SERVICE_WORDS_MAX];
+	struct kith_service_def copy;
+
+	kith_definition_def(d, &copy);
+	return !kith_override_sets_weight(v) || kith_share_of(copy.meta) != v->share_percent ||
+	       kith_meta_put(d, key, value_of(registered->meta, key, text));
+}
+
 bool kith_override_take_out(const struct kith_offers *o, struct kith_definition *d)
 {
 	const struct kith_definition *old = kith_offers_find(o, d->id);
@@ -133,5 +145,6 @@ bool kith_override_take_out(const struct kith_offers *o, struct kith_definition 
 	kith_definition_def(old, &def);
 	for (const struct kith_edit *e = v->edits; e < v->edits + v->count; e++)
 		fits &= restore_pair(d, &def, e);
-	return fits && restore_tags(d, &def, v) && restore_weights(d, &def, v);
+	return fits && restore_tags(d, &def, v) && restore_weights(d, &def, v) &&
+	       restore_share(d, &def, v);
 }

@@ -2,8 +2,8 @@
 /*
  * query/services/published.h: composes the record that this host publishes for a local service.
  *
- *	definition -> addresses -> tags and meta -> claim -> marks -> health -> warm-up -> sockets
- *	-> weight -> drain
+ *	definition -> addresses -> tags and meta -> claim -> marks -> health -> share and warm-up
+ *	-> sockets -> weight -> drain
  *
  * The tags are those of the definition or of its twin, and those that its checks grant. The operator's
  * override comes last: it can remove a tag that has a check, but cannot grant it.
@@ -31,12 +31,13 @@ struct kith_published {
 	uint8_t tags[KITH_SERVICE_WORDS_MAX], meta[KITH_SERVICE_WORDS_MAX];
 	uint8_t stated_meta[KITH_SERVICE_WORDS_MAX], marked_meta[KITH_SERVICE_WORDS_MAX];
 	uint8_t claimed_meta[KITH_SERVICE_WORDS_MAX], warming_meta[KITH_SERVICE_WORDS_MAX];
+	uint8_t explained_meta[KITH_SERVICE_WORDS_MAX];
 };
 
 /* The definition need not be registered yet. */
 void kith_published_compose(const struct kith_offers *o, const struct kith_definition *offer,
 			    struct kith_published *out);
-/* The same with the full weight, for an answer that a client may register again. */
+/* The same with the stated weight, for an answer that a client may register again. */
 void kith_published_compose_warm(const struct kith_offers *o, const struct kith_definition *offer,
 				 struct kith_published *out);
 /* Returns KITH_ETOOBIG or KITH_EFULL unless the whole record fits with this override, even when all

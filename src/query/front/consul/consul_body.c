@@ -147,6 +147,8 @@ static bool write_said(struct reading *g, struct kith_value service, struct kith
 		return false;
 	kith_write_key_u64(&g->w, "port", port);
 	kith_write_key_u64(&g->w, "warm_up_ms", warm_up_ms);
+	if (is_set(service, "Share"))
+		pass(g, service, "Share", "share");
 	pass(g, service, "Tags", "tags");
 	write_meta(g, service);
 	g->place.has_tag_override = is_set(service, "EnableTagOverride");

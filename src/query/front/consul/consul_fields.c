@@ -37,6 +37,7 @@ static const struct field service_fields[] = {
 	FIELD("TaggedAddresses", HONOURED, ANY, .arg = "ports"),
 	FIELD("Weights", HONOURED, ANY, .arg = "weight"),
 	FIELD("WarmUp", HONOURED, ANY, .arg = "warm_up_ms"),
+	FIELD("Share", HONOURED, TEXT),
 	FIELD("Check", HONOURED, ANY, .arg = "checks"),
 	FIELD("Checks", HONOURED, ANY),
 	FIELD("EnableTagOverride", HARMLESS, ANY),

@@ -37,6 +37,9 @@ const struct kith_meaning kith_argument_meanings[] = {
 	{"", "prefix", "List only the counters whose GROUP.NAME starts with this text."},
 	{"", "ports", "Further ports, by name."},
 	{"", "weight", "The instance's share of the load; 1 by default."},
+	{"", "share",
+	 "A percentage such as 5%, which replaces the weight. Instances with the same share get it "
+	 "together."},
 	{"", "sole_tag", "The tag of a role check that only one instance of the service may have."},
 	{"", "warm_up_ms",
 	 "The time in which the instance's share rises to its weight after a start, a recovery or an "
