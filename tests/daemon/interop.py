@@ -76,7 +76,7 @@ class Daemon:
     def kith(self, *words, code=0):
         done = subprocess.run([f"{BUILD}/kith", "--socket", "kithd.sock", *words], cwd=self.home,
                               capture_output=True, text=True, timeout=PATIENCE_S)
-        assert done.returncode == code, done
+        assert code is None or done.returncode == code, done
         return done.stdout + done.stderr
 
     def connect(self, kind="http"):

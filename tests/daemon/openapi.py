@@ -114,6 +114,8 @@ def change_services(d):
         d.call("POST", "maintenance", {"on": on})
     d.call("POST", "maintenance", {"id": "job", "on": True, "duration_ms": 3600000})
     d.call("POST", "override", {"id": "job", "weight": 3, "tag": ["a"], "meta": {"k": "v"}})
+    d.call("POST", "override", {"name": "job", "filter": ["tag=a"], "share": "5%"})
+    d.call("POST", "maintenance", {"name": "job", "on": True})
     d.call("POST", "maintenance", {"id": "job", "on": False})
     failure = {"instance": "web2", "outcome": "fail"}
     until(lambda: "breaker" in d.call("POST", "report/web", failure)["reported"])

@@ -34,6 +34,10 @@ fuzz_programs += %D%/fuzz_mapping
 tests_fuzz_fuzz_mapping_LDADD = $(proxy_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_mapping.in
 
+fuzz_programs += %D%/fuzz_share
+tests_fuzz_fuzz_share_LDADD = libkith_query.la $(fuzz_ldadd)
+EXTRA_DIST += %D%/fuzz_share.in
+
 fuzz_programs += %D%/fuzz_summary
 tests_fuzz_fuzz_summary_LDADD = libkith_query.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_summary.in

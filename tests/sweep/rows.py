@@ -369,6 +369,7 @@ ROWS = [
     Row("deregister", WEB, "deregister web", START),
     Row("drain", WEB, "drain", START, covers="maintenance"),
     Row("drain-consul", WEB, request("PUT", "/v1/agent/service/maintenance/web?enable=true"), START),
+    Row("drain-name", ["register web:80 --id a", "register web:81 --id b"], "drain web", START),
     Row("undrain", [*WEB, "drain web"], "undrain web", START),
     Row("drain-timed", WEB, TIMED_DRAIN, START, OVERRIDES),
     Row("drain-timed-host", WEB, "drain --duration 10d --reason timed", START, OVERRIDES),

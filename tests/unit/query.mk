@@ -47,6 +47,7 @@ unit_tests += \
 	%D%/query/services/test_query_offers_sockets \
 	%D%/query/services/test_query_overrides \
 	%D%/query/services/test_query_published \
+	%D%/query/services/test_query_share_rules \
 	%D%/query/services/test_query_warm_up
 
 EXTRA_DIST += %D%/query/services/offers_fixture.h %D%/query/services/published_fixture.h
@@ -78,6 +79,7 @@ tests_unit_query_services_test_query_offers_queue_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_offers_sockets_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_overrides_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_published_LDADD = $(query_ldadd)
+tests_unit_query_services_test_query_share_rules_LDADD = $(query_ldadd)
 tests_unit_query_services_test_query_warm_up_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_out_LDADD = $(query_ldadd)
 tests_unit_query_codec_test_query_pattern_LDADD = $(query_ldadd)

@@ -3,6 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "cli/rpc/change.h"
+#include "cli/rpc/everywhere.h"
 
 #include <errno.h>
 #include <string.h>
@@ -11,11 +12,13 @@ enum { CELL_MAX = 512 };
 
 static const struct kith_flag kith_override_flags[] = {
 	{"weight", 0, "N", "publish this weight, from 0 to 65535"},
+	{"share", 0, "N%", "derive the weight, so that they get this part together"},
 	{"tag", 0, "TAG", "add this tag; repeatable"},
 	{"untag", 0, "TAG", "remove this tag; repeatable"},
 	{"meta", 0, "KEY=VALUE", "set this metadata; repeatable"},
 	{"unmeta", 0, "KEY", "remove this metadata; repeatable"},
 	{"reset", 0, NULL, "discard the earlier override first"},
+	KITH_CHOICE_FLAGS,
 	{NULL, 0, NULL, NULL},
 };
 
@@ -24,12 +27,12 @@ static const struct kith_flag kith_override_flags[] = {
 static bool has_change(const struct kith_args *a)
 {
 	for (const struct kith_flag *f = kith_override_flags; f->name != NULL; f++)
-		if (kith_args_has(a, f->name))
+		if (kith_args_has(a, f->name) && !kith_flag_is_among(f, "where everywhere dry-run"))
 			return true;
 	return false;
 }
 
-static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a, unsigned long *weight)
+static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *text = kith_args_get(a, "weight");
 
@@ -41,7 +44,7 @@ static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a, un
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 				     "without an ID, kith override lists the overrides",
 				     "override: give a change, such as --weight 2 or --reset");
-	if (text != NULL && !kith_number_parse(text, 0, UINT16_MAX, weight))
+	if (text != NULL && !kith_number_parse(text, 0, UINT16_MAX, &(unsigned long){}))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--weight: '%s' is not a number from 0 to 65535", text);
 	for (unsigned at = 0; (text = kith_args_next(a, "meta", &at)) != NULL;)
@@ -49,7 +52,7 @@ static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a, un
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 					     "to remove a key, use --unmeta",
 					     "--meta: '%s' is not KEY=VALUE", text);
-	return KITH_EXIT_YES;
+	return kith_choice_validate(c, a);
 }
 
 static void write_texts(struct kith_writer *w, const struct kith_args *a, const char *flag)
@@ -62,15 +65,19 @@ static void write_texts(struct kith_writer *w, const struct kith_args *a, const 
 	kith_write_end(w);
 }
 
-static void write_change(struct kith_writer *w, const struct kith_args *a, unsigned long weight)
+static void write_change(struct kith_writer *w, const struct kith_args *a)
 {
-	const char *text;
+	const char *text = kith_args_get(a, "weight");
+	unsigned long weight;
 
-	kith_write_key_text(w, "id", a->operands[0]);
+	if (a->operand_count == 0)
+		return;
 	if (kith_args_has(a, "reset"))
 		kith_write_key_bool(w, "reset", true);
-	if (kith_args_has(a, "weight"))
+	if (text != NULL && kith_number_parse(text, 0, UINT16_MAX, &weight))
 		kith_write_key_u64(w, "weight", weight);
+	if (kith_args_has(a, "share"))
+		kith_write_key_text(w, "share", kith_args_get(a, "share"));
 	write_texts(w, a, "tag");
 	write_texts(w, a, "untag");
 	write_texts(w, a, "unmeta");
@@ -80,6 +87,12 @@ static void write_change(struct kith_writer *w, const struct kith_args *a, unsig
 		kith_write_text(w, strchr(text, '=') + 1);
 	}
 	kith_write_end(w);
+}
+
+static enum kith_exit override(struct kith_cli *c, const struct kith_choice *s,
+			       struct kith_reply *r)
+{
+	return kith_choice_ask(c, s, "kith.override", write_change, r);
 }
 
 /* --- the answer --- */
@@ -102,7 +115,7 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 	const char *id = kith_reply_text(r, v, "id", "");
 	const char *cells[] = {
 		*id != '\0' ? id : "(host)",
-		weight,
+		kith_reply_text(r, v, "share", weight),
 		kith_ask_texts(r, v, "tag", " ", tag, sizeof(tag)),
 		kith_ask_texts(r, v, "untag", " ", untag, sizeof(untag)),
 		kith_ask_pairs(v, "meta", meta, sizeof(meta)),
@@ -149,20 +162,21 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r, const char
 static enum kith_exit kith_cmd_override(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *id = a->operand_count > 0 ? a->operands[0] : NULL;
-	unsigned long weight = 0;
-	enum kith_exit got = validate(c, a, &weight);
+	enum kith_exit got = validate(c, a);
 	struct kith_reply r;
-	struct kith_ask q;
 
 	if (got != KITH_EXIT_YES)
 		return got;
-	kith_reply_init(&r);
-	kith_ask_init(&q);
-	if (id != NULL)
-		write_change(&q.w, a, weight);
-	got = kith_change_ask(c, "kith.override", &q, &r);
-	if (got == KITH_EXIT_YES && !c->json)
+	if (kith_args_has(a, "everywhere"))
+		return kith_everywhere(c, a, KITH_UNDONE_OVERRIDE, override);
+	got = override(c, &(struct kith_choice){.args = a}, &r);
+	if (got == KITH_EXIT_YES && c->json) {
+		got = kith_answer_value(c, r.root);
+	} else if (got == KITH_EXIT_YES) {
 		got = print(c, &r, id);
+		kith_choice_warn(c, a, &r);
+		kith_undo_say(c, KITH_UNDONE_OVERRIDE, a, &r);
+	}
 	kith_reply_fini(&r);
 	return got;
 }
@@ -170,12 +184,13 @@ static enum kith_exit kith_cmd_override(struct kith_cli *c, const struct kith_ar
 const struct kith_verb kith_verb_override = {
 	.group = "change",
 	.name = "override",
-	.args = "[ID]",
+	.args = "[ID|NAME]",
 	.synopsis = "change a running service's weight, tags or meta",
 	.help = "Changes what is published of a local service, and leaves its definition, checks\n"
 		"and program alone. The override applies to each service with this ID, also after\n"
 		"a restart, until --reset. Without ID, lists the overrides and timed drains.\n"
-		"Each call adds to the override. --reset leaves a timed drain alone.",
+		"Each call adds to the override. --reset leaves a timed drain "
+		"alone.\n" KITH_CHOICE_HELP,
 	.example = "web --weight 768 --untag canary",
 	.flags = kith_override_flags,
 	.operands_max = 1,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/calls/services.h"
 #include "base/shell.h"
+#include "query/calls/targets.h"
 #include "query/request/access.h"
 #include "query/request/change.h"
 #include "query/services/losses.h"
@@ -19,7 +20,7 @@ struct done {
 	char name[KITH_SERVICE_NAME_MAX + 1], id[KITH_SERVICE_ID_MAX + 1]; /* "": the whole host */
 	const char *noun, *change; /* static: "registered", "added" */
 	bool is_session;           /* a session's own request, which waits for the disk only if lasting */
-	bool is_drained, is_timed;
+	bool is_drained, is_timed, may_be_name;
 	char reason[KITH_SERVICE_NOTE_MAX + 1];
 	bool is_lasting; /* its client does not repeat the change after a crash of kithd */
 	struct kith_losses losses;
@@ -52,24 +53,11 @@ static void end_answer(struct kith_request *r, const struct done *done)
 /* A drained checker only stops voting. Lists the external services that have other voters. */
 static void write_checked_elsewhere(struct kith_request *r, const char *id)
 {
-	const struct kith_rpc_host *host = &r->s->host;
 	const struct kith_definition *own;
 	bool has_any = false;
 
-	for (uint32_t i = 0; (own = kith_offers_at(host->offers, i)) != NULL; i++) {
-		struct kith_service s = {.name = kith_bytes_of(own->name),
-					 .id = kith_bytes_of(own->id)};
-		const struct kith_offer *listed;
-		struct kith_service_def def;
-
-		if (id[0] != '\0' && strcmp(id, own->id) != 0)
-			continue;
-		kith_definition_def(own, &def);
-		s.port = def.port;
-		s.addrs = def.addrs;
-		s.meta = def.meta;
-		listed = kith_routing_listed(host->directory, &s);
-		if (listed == NULL || listed->route.checkers <= (listed->service.self ? 1 : 0))
+	for (uint32_t i = 0; (own = kith_offers_at(r->s->host.offers, i)) != NULL; i++) {
+		if ((id[0] != '\0' && strcmp(id, own->id) != 0) || !kith_is_checked_elsewhere(r->s, own))
 			continue;
 		if (!has_any)
 			kith_write_key_array(&r->w, "checked_elsewhere");
@@ -115,6 +103,8 @@ static void answer_drain(struct kith_request *r)
 	if (done->is_drained)
 		write_checked_elsewhere(r, done->id);
 	write_stopping(r, done->id);
+	if (done->may_be_name)
+		kith_targets_write_siblings(r, done->id);
 	end_answer(r, done);
 }
 
@@ -465,7 +455,7 @@ void kith_services_deregister(struct kith_request *r)
 }
 
 /* False: it is answered that this is no reason. */
-static bool read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX + 1])
+bool kith_drain_read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX + 1])
 {
 	struct kith_bytes text = {0};
 
@@ -494,7 +484,7 @@ static bool is_for_absent(const struct kith_request *r, const char *id, bool nee
 }
 
 /* Returns false after a refusal. */
-static bool may_time(struct kith_request *r, uint64_t duration_ms)
+bool kith_drain_may_time(struct kith_request *r, uint64_t duration_ms)
 {
 	if (!kith_arg_flag(r, "on"))
 		kith_reply_refuse(r, KITH_CALL_USAGE, "'duration_ms' needs \"on\": true", "");
@@ -513,7 +503,7 @@ static void drain_for(struct kith_request *r, struct done *done, const char *id,
 	const bool has_id = kith_value_is(kith_value_get(r->args, "id"), KITH_TREE_TEXT);
 	int rc;
 
-	if (!may_time(r, duration_ms) ||
+	if (!kith_drain_may_time(r, duration_ms) ||
 	    (has_id && !is_for_absent(r, id, false) && find(r, drain_hint) == NULL))
 		return;
 	rc = kith_timed_drain_start(r->s->host.offers, r->t.now, has_id ? id : NULL, done->reason,
@@ -525,24 +515,9 @@ static void drain_for(struct kith_request *r, struct done *done, const char *id,
 		answer_when_kept(r, answer_drain);
 }
 
-/* A plain drain or undrain of an id, or of the host if it is NULL. Only the operator's replaces a timed
- * drain. */
-static int drain_plainly(struct kith_request *r, const struct done *done, const char *id)
-{
-	struct kith_offers *offers = r->s->host.offers;
-	int rc = 0;
-
-	if (id == NULL || kith_offers_find(offers, id) != NULL)
-		rc = kith_offers_drain(offers, r->t.now, id, done->is_drained, done->reason);
-	if (rc != 0 || r->access != KITH_ACCESS_FULL)
-		return rc;
-	return id == NULL && !done->is_drained ? kith_timed_drain_cancel_all(offers, r->t.now)
-					       : kith_timed_drain_cancel(offers, r->t.now, id);
-}
-
 /* Returns false after a refusal. A program may always end its own stop, and its own drain under a
  * timed one. */
-static bool may_undrain(struct kith_request *r, const char *id, const struct kith_definition *own)
+bool kith_drain_may_undrain(struct kith_request *r, const char *id, const struct kith_definition *own)
 {
 	const struct kith_offers *offers = r->s->host.offers;
 
@@ -558,6 +533,15 @@ static bool may_undrain(struct kith_request *r, const char *id, const struct kit
 	return false;
 }
 
+bool kith_drain_knows_id(struct kith_request *r)
+{
+	char id[KITH_SERVICE_ID_MAX + 1];
+	const struct kith_claimant who = claimant(r, kith_services_read_id(r, id));
+
+	return kith_offers_find(r->s->host.offers, id) != NULL ||
+	       kith_offers_of_process(r->s->host.offers, &who) != NULL || is_for_absent(r, id, false);
+}
+
 void kith_services_drain(struct kith_request *r)
 {
 	struct kith_offers *offers = r->s->host.offers;
@@ -570,8 +554,9 @@ void kith_services_drain(struct kith_request *r)
 	struct done *done = begin(r);
 	int rc;
 
-	if (done == NULL || !read_reason(r, done->reason))
+	if (done == NULL || !kith_drain_read_reason(r, done->reason))
 		return;
+	done->may_be_name = kith_arg_text(r, "name").p != NULL;
 	copy(done->id, sizeof(done->id), id);
 	done->is_drained = is_on;
 	if (!is_on)
@@ -589,10 +574,10 @@ void kith_services_drain(struct kith_request *r)
 		remember(done, known, is_own_session(r, known));
 		done->is_lasting = known->program.is_lasting;
 	}
-	if (has_id ? !is_on && !may_undrain(r, id, own) : !kith_services_may_change(r, NULL))
+	if (has_id ? !is_on && !kith_drain_may_undrain(r, id, own) : !kith_services_may_change(r, NULL))
 		return;
 	rc = own != NULL ? kith_offers_drain_own(offers, r->t.now, own, is_on, done->reason)
-			 : drain_plainly(r, done, has_id ? id : NULL);
+			 : kith_drain_plainly(r, has_id ? id : NULL, is_on, done->reason);
 	if (rc != 0)
 		kith_services_refuse(r, known, rc);
 	else

@@ -27,11 +27,24 @@ bool kith_services_is_taken(struct kith_request *r, const struct kith_definition
 /* Refuses the request and returns false unless the client manages the service. NULL means the host. */
 bool kith_services_may_change(struct kith_request *r, const struct kith_definition *d);
 void kith_services_deregister(struct kith_request *r);
-void kith_services_drain(struct kith_request *r);
+void kith_services_drain(struct kith_request *r); /* of an id, or of the host */
+void kith_services_maintenance(struct kith_request *r); /* services_named.c; the same, or of a name */
+/* Returns whether the argument "id" is one that a drain can act on. */
+bool kith_drain_knows_id(struct kith_request *r);
+/* These three return false after a refusal. `own` is the caller's own registration, or NULL. */
+bool kith_drain_read_reason(struct kith_request *r, char out[KITH_SERVICE_NOTE_MAX + 1]);
+bool kith_drain_may_time(struct kith_request *r, uint64_t duration_ms);
+bool kith_drain_may_undrain(struct kith_request *r, const char *id, const struct kith_definition *own);
+/* A plain drain or undrain of an id, or of the host if it is NULL. Only the operator's replaces a timed
+ * drain. */
+int kith_drain_plainly(struct kith_request *r, const char *id, bool is_on, const char *reason);
+/* Returns whether the service is external, and other hosts vote on it too. */
+bool kith_is_checked_elsewhere(const struct kith_app *s, const struct kith_definition *own);
 void kith_services_override(struct kith_request *r); /* services_override.c */
 void kith_services_promote(struct kith_request *r); /* services_promote.c */
 /* Answers with an error of kith_overrides_set() or kith_timed_drain_start(). */
 void kith_services_refuse_override(struct kith_request *r, const char *id, int rc);
+void kith_services_refuse_overrides_full(struct kith_request *r);
 /* Copies the argument "id", and returns the copy. An invalid one becomes "", which no service has. */
 const char *kith_services_read_id(const struct kith_request *r, char id[KITH_SERVICE_ID_MAX + 1]);
 void kith_services_checks(struct kith_request *r); /* services_check.c */

@@ -41,6 +41,21 @@ void kith_services_write_warning(struct kith_request *r, const char *id,
 		kith_write_key_text(&r->w, "warning", text);
 }
 
+bool kith_is_checked_elsewhere(const struct kith_app *s, const struct kith_definition *own)
+{
+	const struct kith_offer *listed;
+	struct kith_service_def def;
+
+	kith_definition_def(own, &def);
+	listed = kith_routing_listed(s->host.directory,
+				     &(struct kith_service){.name = kith_bytes_of(own->name),
+							    .id = kith_bytes_of(own->id),
+							    .port = def.port,
+							    .addrs = def.addrs,
+							    .meta = def.meta});
+	return listed != NULL && listed->route.checkers > (listed->service.self ? 1 : 0);
+}
+
 void kith_explain_right(const struct kith_app *s, const struct kith_definition *d,
 			struct kith_right_refusal *out)
 {

@@ -74,6 +74,8 @@ void kith_audit_call(struct kith_request *r)
 {
 	const char *dot = strchr(r->call->name, '.');
 	struct kith_audit *a = kith_audit_begin(r, dot != NULL ? dot + 1 : r->call->name);
+	const bool may_select =
+		kith_call_arg(r->call, kith_bytes_of("ids")) != NULL; /* by id or by name */
 	const struct kith_definition *known = NULL;
 
 	if (a == NULL)
@@ -81,10 +83,12 @@ void kith_audit_call(struct kith_request *r)
 	summarise(r, a->arguments);
 	if (!copy_argument(r, "id", a->id))
 		(void)(copy_argument(r, "Node", a->id) || copy_argument(r, "name", a->id));
-	else if (!copy_argument(r, "name", a->service) && r->s->host.offers != NULL)
+	else if ((!copy_argument(r, "name", a->service) || may_select) && r->s->host.offers != NULL)
 		known = kith_offers_find(r->s->host.offers, a->id);
 	if (known != NULL)
-		memcpy(a->service, known->name, strnlen(known->name, sizeof(known->name)));
+		memcpy(a->service, known->name, strlen(known->name) + 1);
+	else if (may_select)
+		(void)copy_argument(r, "name", a->service);
 }
 
 void kith_audit_end(struct kith_request *r, unsigned status)

@@ -13,30 +13,13 @@ static int scan_unsigned(struct kith_directory *d)
 	kith_node_self(d->node, &self);
 	rc = kith_listed_member_put(d, &self);
 	for (uint32_t i = 0; rc == 0 && (offer = kith_offers_at(d->local, i)) != NULL; i++) {
-		struct kith_service_def def;
 		struct kith_published p;
 		struct kith_service s;
 
 		if (offer->catalog.is_twin)
 			continue;
 		kith_published_compose(d->local, offer, &p);
-		def = p.def;
-		s = (struct kith_service){
-			.owner = self.mid,
-			.self = true,
-			.status = self.status,
-			.name = kith_bytes_of(def.name),
-			.id = kith_bytes_of(def.id),
-			.note = kith_bytes_of(def.note != NULL ? def.note : ""),
-			.port = def.port,
-			.weight = def.weight,
-			.maintenance = def.maintenance,
-			.health = def.health,
-			.addrs = def.addrs,
-			.ports = def.ports,
-			.tags = def.tags,
-			.meta = def.meta,
-		};
+		s = kith_published_service(&p, &self);
 		memcpy(s.key, &i, sizeof(i)); /* only the node derives real keys */
 		rc = kith_listed_offer_put(d, kith_listed_member_find(d, &self.mid), &s);
 	}

@@ -40,6 +40,9 @@ void kith_published_compose(const struct kith_offers *o, const struct kith_defin
 /* The same with the stated weight, for an answer that a client may register again. */
 void kith_published_compose_warm(const struct kith_offers *o, const struct kith_definition *offer,
 				 struct kith_published *out);
+/* Returns the record as a reader would see it, without a key. It borrows from `p`. */
+struct kith_service kith_published_service(const struct kith_published *p,
+					   const struct kith_member *self);
 /* Returns KITH_ETOOBIG or KITH_EFULL unless the whole record fits with this override, even when all
  * checks grant their tags. */
 [[nodiscard]] int kith_published_verify(const struct kith_offers *o,

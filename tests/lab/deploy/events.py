@@ -65,7 +65,8 @@ class Site:
         """Runs the commands of a display, each on the host of its prompt."""
         machines = {"admin": self.front, **{backend.name: backend for backend in self.backends}}
         for name, command in COMMAND.findall(display):
-            await machines[name].run(command.replace("/srv/web/", ""))
+            via = "export KITH_VIA=ops@web-2; " * ("--everywhere" in command)
+            await machines[name].run(via + command.replace("/srv/web/", ""))
 
     async def downgrade(self):
         """Returns every host and its running kith commands to the old release. No request counts."""

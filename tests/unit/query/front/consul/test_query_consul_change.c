@@ -126,7 +126,7 @@ static void what_is_wrong_is_refused_in_consuls_words(void **state)
 		 "Status for checks must 'passing', 'warning', 'critical'", 400},
 		{"{'Name':'a','Check':{'Args':['true'],'Interval':'1s'}}",
 		 "Scripts are disabled on this agent from remote calls", 500},
-		{"{'Name':'a','Check':{'UDP':'h:1','Interval':'1s'}}", "UDP is not supported", 400},
+		{"{'Name':'a','Check':{'H2PING':'h:1','Interval':'1s'}}", "H2PING is not supported", 400},
 		{"{'Name':'a','Check':{'HTTP':'http://h/','Method':'post','Interval':'1s'}}",
 		 "'method' of a check must be in capital letters, such as GET", 400},
 		{"{'Name':'a','Check':{'HTTP':'http://h/','Body':{'a':1},'Interval':'1s'}}",
