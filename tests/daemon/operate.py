@@ -67,7 +67,8 @@ def the_undo_restores_what_each_instance_had(d):
     d.kith("drain", "ub", "--duration", "1h")
     undo(d, d.kith("drain", "u", "--reason", "all"))
     await_values(d, "u", "maintenance", ua=True, ub=True, uc=False)
-    until(lambda: instances(d, "u")["ua"]["note"] == "it's bad" and "drained_until" in instances(d, "u")["ub"])
+    until(lambda: instances(d, "u")["ua"]["note"] == "it's bad"
+          and "drained_until" in instances(d, "u")["ub"])
     d.kith("undrain", "u")
     undo(d, d.kith("drain", "u", "--where", "state=passing"))
     await_values(d, "u", "maintenance", ua=False, ub=False, uc=False)
@@ -156,7 +157,8 @@ def a_named_port_has_an_srv_name(d):
     d.kith("register", "p", "--id", "p2", "--port", "90", "--port", "admin=91")
     d.kith("register", "p", "--id", "p3", "--port", "70")
     until(lambda: srv(d, "p.service") == ("NOERROR", [70, 80, 90]))
-    for name, ports in {"_admin._tcp": [81, 91], "_log._udp": [514], "_admin._tcp.v1": [81], "_tcp": []}.items():
+    expected = {"_admin._tcp": [81, 91], "_log._udp": [514], "_admin._tcp.v1": [81], "_tcp": []}
+    for name, ports in expected.items():
         assert srv(d, f"{name}.p.service") == ("NOERROR", ports), name
     assert srv(d, "_none._tcp.p.service") == ("NXDOMAIN", [])
     d.kith("override", "p3", "--tag", "_admin._tcp")
@@ -167,7 +169,8 @@ def a_failover_entry_requires_and_excludes_tags(d):
     for port, tags in {1: "primary prod", 2: "primary qa", 3: "standby qa"}.items():
         d.kith("register", f"db:{port}", "--id", f"db{port}", "--port", f"admin={port}0",
                *(f"--tag={tag}" for tag in tags.split()))
-    d.conf.write_text("[failover.both]\ntry = db tag=primary tag=QA\n[failover.not]\ntry = db tag=!standby\n")
+    d.conf.write_text("[failover.both]\ntry = db tag=primary tag=QA\n"
+                      "[failover.not]\ntry = db tag=!standby\n")
     d.kith("reload")
     for name, ports in {"both": [2], "not": [1, 2]}.items():
         until(lambda: srv(d, f"{name}.query") == ("NOERROR", ports))

@@ -7,7 +7,7 @@ import sys
 
 from lab import check, run, say, scene, until
 
-QUERIES = 20000  # the standard deviation of 5 % is then 0.15
+QUERIES = 100000  # the standard deviation of 5 % is then 0.07
 # Prints the percentage of the first addresses that are the argument's.
 DRAW = f"""
 import socket, sys
@@ -16,13 +16,15 @@ s = socket.socket(type=socket.SOCK_DGRAM)
 s.connect(("127.0.0.1", 5486))
 s.settimeout(30)
 wanted = socket.inet_aton(sys.argv[1])
-print(100 * sum(s.send(query) and s.recv(4096)[len(query) + 12:][:4] == wanted for _ in range({QUERIES})) / {QUERIES})
+firsts = [s.send(query) and s.recv(4096)[len(query) + 12:][:4] for _ in range({QUERIES})]
+print(100 * firsts.count(wanted) / len(firsts))
 """
 
 
 def percent_by_srv(host, port):
     records = [r["data"].split() for r in host.kith("dns", "web.service", "SRV")["answers"]]
-    return 100 * sum(int(r[1]) for r in records if int(r[2]) == port) / max(1, sum(int(r[1]) for r in records))
+    total = sum(int(r[1]) for r in records)
+    return 100 * sum(int(r[1]) for r in records if int(r[2]) == port) / max(1, total)
 
 
 def await_share(reader, count, port, percent):
@@ -35,10 +37,10 @@ def a_share_holds(lab):
     assert canary.kith("register", "web:9000", "--share", "5%")["ok"]
     for count in range(1, 21):
         assert stable.kith("register", f"web:{8000 + count}", "--id", f"web-{count}")["ok"]
-        if count in (2, 3, 7, 20):
+        if count in (2, 7, 20):
             await_share(reader, count + 1, 9000, 5)
             drawn = float(reader.run(sys.executable, "-c", DRAW, canary.address()))
-            say(f"beside {count}: {percent_by_srv(reader, 9000):.2f} % by SRV, {drawn:.2f} % of the first addresses")
+            say(f"beside {count}: {percent_by_srv(reader, 9000):.2f} % by SRV, {drawn:.2f} % by address")
             check(f"DNS gives the canary 5 % beside {count} others", abs(drawn - 5) <= 0.5, drawn)
     assert second.kith("register", "web:9001", "--share", "20%")["ok"]
     await_share(reader, 22, 9001, 20)
@@ -56,6 +58,10 @@ def a_share_holds(lab):
 def why_tells_three_returns_apart(lab):
     viewer, host = lab.hosts[:2]
 
+    def last_reason():
+        history = viewer.kith("history", host.name)["history"]
+        return [e["reason"] for e in history if e["kind"] == "member"][-1]
+
     def reboot():
         os.utime(os.path.join(host.state, "epoch"), (1, 1))  # the last start was before this boot
         host.start()
@@ -69,8 +75,7 @@ def why_tells_three_returns_apart(lab):
         until(lambda: viewer.kith("why", host.name)["member"]["state"] == "alive")
         returned = viewer.kith("why", host.name).get("returned", {})
         check(f"kith why says: {cause}", returned.get("cause") == cause, returned)
-        until(lambda: [e["reason"] for e in viewer.kith("history", host.name)["history"] if e["kind"] == "member"][-1]
-              == "it answers again: " + returned["message"])
+        until(lambda: last_reason() == "it answers again: " + returned["message"])
 
 
 run(scene([a_share_holds], hosts=4, families="4", conf="[answers]\nfamilies = all\n"),

@@ -32,7 +32,8 @@ class Site:
     """Each host runs two instances of web, and the operator works on the first host."""
 
     def __init__(self, lab):
-        if not SSH or not SSHD or os.geteuid() != 0 or Path("/proc/self/uid_map").read_text().split()[2] == "1":
+        has_one_user = Path("/proc/self/uid_map").read_text().split()[2] == "1"
+        if not SSH or not SSHD or os.geteuid() != 0 or has_one_user:
             raise Skip("it needs root, ssh and sshd (Debian: openssh-server)")
         self.hosts, self.home, self.servers = lab.hosts, Path(lab.directory.name), {}
         (self.home / "bin").mkdir()
@@ -41,7 +42,8 @@ class Site:
         (self.home / "bin/ssh").chmod(0o755)
         subprocess.run(["ssh-keygen", "-qt", "ed25519", "-N", "", "-f", self.home / "key"], check=True)
         (self.home / "known").write_text("* " + (self.home / "key.pub").read_text())
-        (self.home / "passwd").write_text(f"root:x:0:0::{self.home}:/bin/sh\nsshd:*:65534:65534::/:/bin/false\n")
+        (self.home / "passwd").write_text(f"root:x:0:0::{self.home}:/bin/sh\n"
+                                          "sshd:*:65534:65534::/:/bin/false\n")
         (self.home / "shadow").write_text("root:*:::::::\n")
         self.name_hosts()
         for host in self.hosts:
@@ -59,11 +61,11 @@ class Site:
     def start_sshd(self, host):
         log = self.home / f"{host.name}.sshd.log"
         (self.home / f"{host.name}.sshd").write_text(
-            f"HostKey {self.home}/key\nAuthorizedKeysFile {self.home}/key.pub\nStrictModes no\nPidFile none\n"
-            f"SetEnv PATH={self.home}/bin:/usr/bin:/bin KITH_SOCKET={host.socket}\n")
+            f"HostKey {self.home}/key\nAuthorizedKeysFile {self.home}/key.pub\nStrictModes no\n"
+            f"PidFile none\nSetEnv PATH={self.home}/bin:/usr/bin:/bin KITH_SOCKET={host.socket}\n")
         with open(log, "w") as file:
-            self.servers[host] = host.spawn("unshare", "--mount", "sh", "-c",
-                                            START.format(home=self.home, sshd=SSHD, name=host.name), stderr=file)
+            start = START.format(home=self.home, sshd=SSHD, name=host.name)
+            self.servers[host] = host.spawn("unshare", "--mount", "sh", "-c", start, stderr=file)
         until(lambda: "listening" in log.read_text())
 
     def stop_sshd(self, host):
@@ -82,7 +84,8 @@ class Site:
         (self.home / "logins").write_text("")
         return subprocess.Popen(
             ["nsenter", f"--net={self.hosts[0].namespace}", "sh", "-c", command], text=True,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            start_new_session=True,
             env={**os.environ, "PATH": f"{self.home}/bin:{os.environ['PATH']}", "KITH_VIA": "root@h1"})
 
     def expect(self, claim, command, status, *texts, drained=None):
@@ -110,11 +113,14 @@ ALL = "h1/v2 h2/v2 h3/v2 h4/v2"
 def routine(site):
     site.expect("a dry run logs in, and changes nothing", f"{DRAIN} --dry-run", 0,
                 "[4/4] h4: v2 would be drained", drained="")
-    check("with one login for each host", sorted((site.home / "logins").read_text().split()) == ["h1", "h2", "h3", "h4"])
+    check("with one login for each host",
+          sorted((site.home / "logins").read_text().split()) == ["h1", "h2", "h3", "h4"])
     output = site.expect("a drain reaches each owner", DRAIN, 0, "[2/4] h2: v2 drained",
                          "To undo: kith undrain web --where tag=v2 --everywhere\n", drained=ALL)
-    site.expect("the rest is not drained", "kith drain web --where tag=v1 --everywhere", 6, "--force", drained=ALL)
-    check("a repeat has nothing to undo", "undo" not in site.expect("a repeat succeeds", DRAIN, 0, "v2 unchanged"))
+    site.expect("the rest is not drained", "kith drain web --where tag=v1 --everywhere", 6, "--force",
+                drained=ALL)
+    check("a repeat has nothing to undo",
+          "undo" not in site.expect("a repeat succeeds", DRAIN, 0, "v2 unchanged"))
     forced = site.expect("the operator can insist", "kith drain web --everywhere --force", 0, "v1 drained")
     site.expect("the undo leaves the earlier drains alone", undo_of(forced), 0, drained=ALL)
     site.expect("the first undo ends those", undo_of(output) + " --wait", 0, drained="")
@@ -159,7 +165,8 @@ def dead_host(site):
                 "Down: h3\n", drained="")
     site.hosts[2].start()
     assert site.hosts[0].kith("wait", "member h3 alive")["ok"]
-    site.expect("a repeat reaches it after its return", "kith undrain web --everywhere", 0, "v2 undrained", drained="")
+    site.expect("a repeat reaches it after its return", "kith undrain web --everywhere", 0, "v2 undrained",
+                drained="")
 
 
 def four_hosts(lab):

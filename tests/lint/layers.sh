@@ -75,7 +75,7 @@ doors_of() {
 	# host/bound.h, sock*.h: kith run waits for a socket, and tests its port, by the rules of kithd.
 	cli)
 		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
-			query/codec/fields.h query/codec/out.h query/codec/tree.h \
+			query/codec/fields.h query/codec/limits.h query/codec/out.h query/codec/tree.h \
 			query/codec/hcl_read.h host/enrol.h host/bound.h host/sockaddr.h host/sockets.h \
 			host/program.h
 		;;

@@ -300,11 +300,15 @@ static void peers_learn_whether_a_start_followed_a_boot(void **)
 	const enum kith_boot all[] = {KITH_BOOT_NEW, KITH_BOOT_SAME, KITH_BOOT_UNKNOWN};
 
 	assert_int_equal(kith_node_boot(cluster_node(c, 0), &host.mid), KITH_BOOT_UNKNOWN);
-	assert_int_equal(kith_node_boot(cluster_node(c, 0), &(struct kith_mid){}), KITH_BOOT_UNKNOWN);
-	assert_int_equal(kith_node_set_boot(cluster_node(c, 1), cluster_clock(c, 1), 3), KITH_EINVAL);
+	assert_int_equal(kith_node_boot(cluster_node(c, 0), &(struct kith_mid){}),
+			 KITH_BOOT_UNKNOWN);
+	assert_int_equal(kith_node_set_boot(cluster_node(c, 1), cluster_clock(c, 1), 3),
+			 KITH_EINVAL);
 	for (uint32_t i = 0; i < 3; i++) {
 		for (int repeat = 0; repeat < 2; repeat++)
-			assert_int_equal(kith_node_set_boot(cluster_node(c, 1), cluster_clock(c, 1), all[i]), 0);
+			assert_int_equal(
+				kith_node_set_boot(cluster_node(c, 1), cluster_clock(c, 1), all[i]),
+				0);
 		process_tick(&c->nodes[1]);
 		cluster_run(c, S);
 		assert_int_equal(kith_node_boot(cluster_node(c, 0), &host.mid), all[i]);

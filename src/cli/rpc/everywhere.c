@@ -28,7 +28,7 @@ struct tour {
 	struct kith_cli *cli;
 	const struct kith_args *args;
 	kith_change_f *change; /* NULL in a dry run */
-	struct kith_owners owners;
+	struct kith_owner_list owners;
 	struct stop *stops; /* owned; one for each owner */
 	size_t begun;
 	struct kith_undo undo;

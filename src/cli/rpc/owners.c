@@ -30,7 +30,7 @@ static const struct kith_listing all = {"kith.services", "services", write_all};
 static const struct kith_listing matching = {"kith.services", "services", write_matching};
 static const struct kith_listing checkers = {"kith.services", "services", write_checkers};
 
-static struct kith_owner_host *host_of(const struct kith_owners *o, const char *node_id)
+static struct kith_owner_host *host_of(const struct kith_owner_list *o, const char *node_id)
 {
 	for (size_t i = o->count; i-- > 0;)
 		if (strcmp(o->all[i].node_id, node_id) == 0)
@@ -47,7 +47,7 @@ static bool has_id(const struct kith_owner_host *h, const char *id)
 }
 
 /* Returns false without memory. */
-static bool add(struct kith_owners *o, struct kith_reply *r, struct kith_value row)
+static bool add(struct kith_owner_list *o, struct kith_reply *r, struct kith_value row)
 {
 	const char *node_id = kith_reply_text(r, row, "node_id", ""),
 		   *id = kith_reply_text(r, row, "id", "");
@@ -78,8 +78,9 @@ static bool add(struct kith_owners *o, struct kith_reply *r, struct kith_value r
 	return true;
 }
 
-static enum kith_exit add_all(struct kith_cli *c, const struct kith_args *a, struct kith_owners *o,
-			      const struct kith_listing *what, struct kith_pages *p)
+static enum kith_exit add_all(struct kith_cli *c, const struct kith_args *a,
+			      struct kith_owner_list *o, const struct kith_listing *what,
+			      struct kith_pages *p)
 {
 	const enum kith_exit got = kith_pages_fetch(c, a, what, p);
 	struct kith_value row;
@@ -100,12 +101,12 @@ static int by_name(const void *a, const void *b)
 }
 
 enum kith_exit kith_owners_find(struct kith_cli *c, const struct kith_args *a,
-				struct kith_owners *o)
+				struct kith_owner_list *o)
 {
 	const char *name = a->operands[0];
 	enum kith_exit got;
 
-	*o = (struct kith_owners){};
+	*o = (struct kith_owner_list){};
 	if (*name == '\0' || strpbrk(name, "*?") != NULL)
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "kith services lists the names",
 				     "--everywhere: '%s' is not the name of one service", name);
@@ -125,7 +126,7 @@ enum kith_exit kith_owners_find(struct kith_cli *c, const struct kith_args *a,
 	return KITH_EXIT_YES;
 }
 
-void kith_owners_fini(struct kith_owners *o)
+void kith_owners_fini(struct kith_owner_list *o)
 {
 	for (size_t i = 0; i < o->count; i++)
 		free((void *)o->all[i].ids);
@@ -135,7 +136,7 @@ void kith_owners_fini(struct kith_owners *o)
 }
 
 enum kith_exit kith_owners_count_usable(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_owners *o, struct kith_usable *usable)
+					const struct kith_owner_list *o, struct kith_usable *usable)
 {
 	struct kith_pages p = {};
 	const enum kith_exit got = kith_pages_fetch(c, a, &all, &p);

@@ -13,7 +13,7 @@ struct kith_owner_host {
 	bool is_self, is_down;
 };
 
-struct kith_owners {
+struct kith_owner_list {
 	struct kith_pages own, checked; /* they hold the texts */
 	struct kith_owner_host *all;	/* owned; by name */
 	size_t count;
@@ -28,10 +28,11 @@ struct kith_usable {
 /* Finds the instances of the operand that match --where. Hosts that are gone on purpose do not count.
  * Finish *o in any case. */
 enum kith_exit kith_owners_find(struct kith_cli *c, const struct kith_args *a,
-				struct kith_owners *o);
-void kith_owners_fini(struct kith_owners *o);
+				struct kith_owner_list *o);
+void kith_owners_fini(struct kith_owner_list *o);
 /* Asks kithd again. */
 enum kith_exit kith_owners_count_usable(struct kith_cli *c, const struct kith_args *a,
-					const struct kith_owners *o, struct kith_usable *usable);
+					const struct kith_owner_list *o,
+					struct kith_usable *usable);
 
 #endif

@@ -129,7 +129,8 @@ static bool read_share(struct reading *g, struct kith_value map)
 	if (!kith_value_text(given, &text) || kith_share_parse(text) == 0)
 		return refuse(g, "share", kith_bytes_of(""), KITH_SHARE_RULE);
 	if (!kith_value_is(kith_value_get(map, "weight"), KITH_TREE_NIL))
-		return refuse(g, "share", kith_bytes_of(""), "replaces the weight; give only one of them");
+		return refuse(g, "share", kith_bytes_of(""),
+			      "replaces the weight; give only one of them");
 	g->result.has_weight = false;
 	g->result.weight = 0;
 	g->result.share_percent = kith_share_parse(text);
@@ -223,9 +224,8 @@ bool kith_override_adds_to(const struct kith_override *v, const struct kith_over
 
 bool kith_override_is_same(const struct kith_override *a, const struct kith_override *b)
 {
-	bool is_same =
-		a->has_weight == b->has_weight && a->weight == b->weight &&
-		a->share_percent == b->share_percent && a->count == b->count;
+	bool is_same = a->has_weight == b->has_weight && a->weight == b->weight &&
+		       a->share_percent == b->share_percent && a->count == b->count;
 
 	for (uint32_t i = 0; is_same && i < a->count; i++)
 		is_same = has_edit(b, &a->edits[i]);

@@ -38,14 +38,17 @@ uint8_t kith_share_percent(const struct kith_offers *o, const struct kith_defini
 	uint8_t percent;
 
 	kith_definition_def(offer, &def);
-	percent = v != NULL && kith_override_sets_weight(v) ? v->share_percent : kith_share_of(def.meta);
+	percent = v != NULL && kith_override_sets_weight(v) ? v->share_percent
+							    : kith_share_of(def.meta);
 	return percent != 0 && !kith_meta_has_mark(def.meta, KITH_META_EXTERNAL) ? percent : 0;
 }
 
-static struct kith_offer_range range_of(const struct kith_offers *o, const struct kith_definition *offer)
+static struct kith_offer_range range_of(const struct kith_offers *o,
+					const struct kith_definition *offer)
 {
-	return o->shares.view != NULL ? kith_directory_offers(o->shares.view, kith_bytes_of(offer->name))
-				      : (struct kith_offer_range){};
+	return o->shares.view != NULL
+		       ? kith_directory_offers(o->shares.view, kith_bytes_of(offer->name))
+		       : (struct kith_offer_range){};
 }
 
 /* The instance itself counts even while it is not usable, so that it returns with the right weight.
@@ -86,7 +89,8 @@ void kith_share_follow(const struct kith_offers *o, struct kith_definition *offe
 	rank = take_census(o, offer, percent, &census);
 	hundredths = kith_share_hundredths(&census, percent, rank);
 	offer->share.index = range_of(o, offer).index;
-	if (offer->share.percent != percent || kith_share_has_moved(offer->share.weight_hundredths, hundredths))
+	if (offer->share.percent != percent ||
+	    kith_share_has_moved(offer->share.weight_hundredths, hundredths))
 		offer->share.weight_hundredths = hundredths;
 	offer->share.percent = percent;
 }
@@ -130,18 +134,22 @@ bool kith_share_describe_doubt(const struct kith_offers *o, const struct kith_de
 	whole = kith_share_attained_percent(&c, percent, true);
 	if (kith_share_total_percent(&c) > 100)
 		snprintf(out, KITH_SHARE_DOUBT_BYTES,
-			 "the shares of %s add up to %u%%, so %u%% is scaled down to %.0f%%; lower a share",
+			 "the shares of %s add up to %u%%, so %u%% is scaled down to %.0f%%; lower "
+			 "a share",
 			 offer->name, kith_share_total_percent(&c), percent, exact);
 	else if (misses(exact, percent) && c.rest_hundredths == 0)
 		snprintf(out, KITH_SHARE_DOUBT_BYTES,
-			 "the share of %u%% in %s gets %.0f%%, because no usable instance takes the rest",
+			 "the share of %u%% in %s gets %.0f%%, because no usable instance takes "
+			 "the rest",
 			 percent, offer->name, exact);
 	else if (misses(exact, percent))
-		snprintf(out, KITH_SHARE_DOUBT_BYTES, "the share of %u%% in %s gets %.0f%%; %s the other weights",
-			 percent, offer->name, exact, exact > percent ? "raise" : "lower");
+		snprintf(out, KITH_SHARE_DOUBT_BYTES,
+			 "the share of %u%% in %s gets %.0f%%; %s the other weights", percent,
+			 offer->name, exact, exact > percent ? "raise" : "lower");
 	else if (misses(whole, percent))
 		snprintf(out, KITH_SHARE_DOUBT_BYTES,
-			 "the share of %u%% in %s gets %.0f%% from Consul's clients, which see only whole "
+			 "the share of %u%% in %s gets %.0f%% from Consul's clients, which see "
+			 "only whole "
 			 "weights; for them, raise the other weights to 100 or more",
 			 percent, offer->name, whole);
 	else

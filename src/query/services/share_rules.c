@@ -50,7 +50,8 @@ uint32_t kith_share_hundredths(const struct kith_share_census *c, uint8_t percen
 	return (uint32_t)(sum / c->members[percent] + (rank < sum % c->members[percent]));
 }
 
-double kith_share_attained_percent(const struct kith_share_census *c, uint8_t percent, bool is_whole)
+double kith_share_attained_percent(const struct kith_share_census *c, uint8_t percent,
+				   bool is_whole)
 {
 	uint64_t own = 0, all = is_whole ? c->rest_weight : c->rest_hundredths;
 

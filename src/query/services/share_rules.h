@@ -21,7 +21,8 @@ uint32_t kith_share_total_percent(const struct kith_share_census *c);
 /* Returns the weight of a group's member; `rank` is below the group's size. It is never 0. */
 uint32_t kith_share_hundredths(const struct kith_share_census *c, uint8_t percent, uint32_t rank);
 /* Returns the percentage that a group gets with those weights, or with whole ones. */
-double kith_share_attained_percent(const struct kith_share_census *c, uint8_t percent, bool is_whole);
+double kith_share_attained_percent(const struct kith_share_census *c, uint8_t percent,
+				   bool is_whole);
 /* Returns whether a weight has changed enough for a new record: by more than 2 %. */
 bool kith_share_has_moved(uint32_t published_hundredths, uint32_t hundredths);
 

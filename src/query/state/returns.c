@@ -3,10 +3,13 @@
 
 const struct kith_return *kith_return_of(uint32_t starts, enum kith_boot boot)
 {
-	static const struct kith_return ran = {"ran", "its kithd ran throughout, but was cut off or paused"};
+	static const struct kith_return ran = {
+		"ran", "its kithd ran throughout, but was cut off or paused"};
 	static const struct kith_return rebooted = {"rebooted", "its host rebooted"};
-	static const struct kith_return restarted = {"restarted", "its kithd restarted, without a reboot"};
-	static const struct kith_return started = {"started", "its kithd restarted, or its host rebooted"};
+	static const struct kith_return restarted = {"restarted",
+						     "its kithd restarted, without a reboot"};
+	static const struct kith_return started = {"started",
+						   "its kithd restarted, or its host rebooted"};
 
 	if (starts == 0)
 		return &ran;
@@ -16,7 +19,8 @@ const struct kith_return *kith_return_of(uint32_t starts, enum kith_boot boot)
 	return boot == KITH_BOOT_SAME && starts == 1 ? &restarted : &started;
 }
 
-const struct kith_return *kith_member_return(const struct kith_node *node, const struct kith_member *m)
+const struct kith_return *kith_member_return(const struct kith_node *node,
+					     const struct kith_member *m)
 {
 	uint32_t cursor = 0, departure_epoch = 0;
 	bool is_away = false, has_returned = false;

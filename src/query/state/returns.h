@@ -12,6 +12,7 @@ struct kith_return {
 /* `starts` counts the member's starts since it went away, and `boot` describes the last of them. */
 const struct kith_return *kith_return_of(uint32_t starts, enum kith_boot boot);
 /* Returns NULL unless the member is alive, and the evidence shows that it was away. */
-const struct kith_return *kith_member_return(const struct kith_node *node, const struct kith_member *m);
+const struct kith_return *kith_member_return(const struct kith_node *node,
+					     const struct kith_member *m);
 
 #endif

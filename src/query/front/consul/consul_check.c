@@ -9,7 +9,10 @@
 static const struct kind {
 	const char *field, *name;
 	const char *tls_field; /* or NULL */
-} kinds[] = {{"HTTP", "http", NULL}, {"TCP", "tcp", "TCPUseTLS"}, {"UDP", "udp", NULL}, {"GRPC", "grpc", "GRPCUseTLS"}};
+} kinds[] = {{"HTTP", "http", NULL},
+	     {"TCP", "tcp", "TCPUseTLS"},
+	     {"UDP", "udp", NULL},
+	     {"GRPC", "grpc", "GRPCUseTLS"}};
 
 bool kith_consul_take_ms(struct reading *g, struct kith_value map, const char *key, uint64_t *out)
 {

@@ -413,7 +413,8 @@ bool kith_dns_name_take_port(struct kith_dns_meaning *m)
 	struct kith_bytes rest = m->tag;
 	const struct kith_bytes first = take_label(&rest);
 
-	if (!m->has_tag || !is_underscored(first) || (!is_protocol(first) && !is_protocol(take_label(&rest))))
+	if (!m->has_tag || !is_underscored(first) ||
+	    (!is_protocol(first) && !is_protocol(take_label(&rest))))
 		return false;
 	m->port = is_protocol(first) ? (struct kith_bytes){} : bare(first);
 	m->has_port = m->is_srv = true;

@@ -219,7 +219,13 @@ static void refuse_size(struct kith_rpc_conn *c)
 /* A retry may wait longer than the first attempt. */
 static uint64_t digest(struct kith_request *r)
 {
-	return kith_digest_value(kith_digest_text(0, r->call->name), r->args, "wait_ms");
+	/* The command of 2.1.0 sends the same operand only as the id, and its keys must stay valid. */
+	const bool repeats_id = kith_call_arg(r->call, kith_bytes_of("ids")) != NULL &&
+				kith_arg_text(r, "id").p != NULL &&
+				kith_bytes_equal(kith_arg_text(r, "id"), kith_arg_text(r, "name"));
+
+	return kith_digest_value(kith_digest_text(0, r->call->name), r->args,
+				 repeats_id ? "name" : "wait_ms");
 }
 
 static void run(struct kith_rpc_conn *c, struct kith_value args)

@@ -219,7 +219,7 @@ static void a_check_has_a_target_of_its_kind(void **state)
 	good(CHECK("'kind':'tcp','target':'web.example.org:80'"), &d);
 	good(CHECK("'kind':'tcp','target':'[fd00::5]:65535'"), &d);
 	good(CHECK("'kind':'http','target':'https://[::1]:8443/x?y=z'"), &d);
-	bad(CHECK("'target':'80'"), KITH_EINVAL, "'kind' of a check must be tcp, http, grpc, exec or ttl");
+	bad(CHECK("'target':'80'"), KITH_EINVAL, "'kind' of a check must be tcp, udp, http, grpc, exec or ttl");
 	bad(CHECK("'kind':'tcp'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'0'"), KITH_EINVAL, no_port);
 	bad(CHECK("'kind':'tcp','target':'65536'"), KITH_EINVAL, no_port);
@@ -377,6 +377,8 @@ static bool get_sample(const void *ctx, enum kith_field_id id, size_t i, struct 
 	*out = id == *(const enum kith_field_id *)ctx ? samples[kith_fields[id].type] : base[id];
 	if (id == KITH_FIELD_CHECK_CODES && out->text != NULL)
 		out->text = "204";
+	if (id == KITH_FIELD_SHARE && out->text != NULL)
+		out->text = "5%";
 	return i == 0 && out->text != NULL;
 }
 
