@@ -101,14 +101,10 @@ struct kith_value kith_reply_get(struct kith_value map, const char *path)
 	}
 }
 
-const char *kith_reply_word(struct kith_reply *r, struct kith_value v, const char *absent)
+const char *kith_reply_keep(struct kith_reply *r, struct kith_bytes bytes, const char *absent)
 {
-	struct kith_reply_text *t;
-	struct kith_bytes bytes;
+	struct kith_reply_text *t = malloc(sizeof(*t) + bytes.len + 1);
 
-	if (!kith_value_text(v, &bytes))
-		return absent;
-	t = malloc(sizeof(*t) + bytes.len + 1);
 	if (t == NULL)
 		return absent;
 	if (bytes.len > 0)
@@ -117,6 +113,13 @@ const char *kith_reply_word(struct kith_reply *r, struct kith_value v, const cha
 	t->next = r->texts;
 	r->texts = t;
 	return t->text;
+}
+
+const char *kith_reply_word(struct kith_reply *r, struct kith_value v, const char *absent)
+{
+	struct kith_bytes bytes;
+
+	return kith_value_text(v, &bytes) ? kith_reply_keep(r, bytes, absent) : absent;
 }
 
 const char *kith_reply_text(struct kith_reply *r, struct kith_value map, const char *path,

@@ -26,6 +26,8 @@ struct kith_reply {
 
 void kith_reply_init(struct kith_reply *r);
 void kith_reply_fini(struct kith_reply *r);
+/* Declares an empty reply that ends with its block. */
+#define KITH_SCOPED_REPLY(name) [[gnu::cleanup(kith_reply_fini)]] struct kith_reply name = {}
 /* Feeds bytes. 1: the value is complete and *used of these bytes belong to it; 0: more are needed;
  * KITH_EMALFORMED, KITH_ETOOBIG, KITH_ENOMEM. */
 [[nodiscard]] int kith_reply_feed(struct kith_reply *r, const uint8_t *p, size_t len,
@@ -38,6 +40,8 @@ const char *kith_reply_text(struct kith_reply *r, struct kith_value map, const c
 			    const char *absent);
 /* The same of an item of an array. */
 const char *kith_reply_word(struct kith_reply *r, struct kith_value v, const char *absent);
+/* Returns a copy that lives as long as the reply, or `absent` without memory. */
+const char *kith_reply_keep(struct kith_reply *r, struct kith_bytes text, const char *absent);
 uint64_t kith_reply_uint(struct kith_value map, const char *path, uint64_t absent);
 double kith_reply_real(struct kith_value map, const char *path, double absent);
 bool kith_reply_bool(struct kith_value map, const char *path, bool absent);

@@ -14,6 +14,8 @@
 const char *kith_clean(const char *text, char *out, size_t size);
 /* Likewise for bytes that may include NUL. */
 const char *kith_clean_bytes(struct kith_bytes bytes, char *out, size_t size);
+/* The same, but never cut. The caller frees it; NULL without memory. */
+char *kith_clean_copy(struct kith_bytes bytes);
 /* How many columns a text takes; code points, since names and tags are hardly ever wide. */
 size_t kith_text_width(const char *text);
 
@@ -31,7 +33,6 @@ const char *kith_event_word(const struct kith_cli *c, const char *event);
 enum kith_color kith_status_color(const char *status);
 
 enum { KITH_COLUMNS_MAX = 16 };
-enum { KITH_CELL_MAX = 4096 }; /* the tags or the metadata of a record, with every byte escaped */
 
 /* Rows of texts; printed when all are known. Memory runs out: the row is left out and the table
  * remembers it. */
@@ -46,6 +47,7 @@ struct kith_table {
 
 void kith_table_init(struct kith_table *t, const char *const *heads);
 void kith_table_fini(struct kith_table *t);
+#define KITH_SCOPED_TABLE(name) [[gnu::cleanup(kith_table_fini)]] struct kith_table name = {}
 /* One row; `cells` has as many texts as there are heads; NULL or "" shows as "-". Copied. */
 void kith_table_row(struct kith_table *t, enum kith_color color, const char *const *cells);
 /* Heads and columns, or with --plain rows with tabs. */

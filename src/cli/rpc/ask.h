@@ -50,11 +50,15 @@ enum kith_exit kith_ask_changes(struct kith_caller *k, const struct kith_watched
 const char *kith_ask_age(struct kith_value map, const char *path, char out[KITH_AGE_TEXT_MAX]);
 /* How long ago an RFC 3339 time was by this host's clock; "-" for anything else or the future. */
 const char *kith_ask_since(const char *stamp, char out[KITH_AGE_TEXT_MAX]);
+/* Each text that takes `r` is whole, and lives as long as that reply. */
+[[gnu::format(printf, 2, 3)]] const char *kith_ask_printf(struct kith_reply *r, const char *format, ...);
+/* Returns the text with its control characters escaped, as kith_clean() does. */
+const char *kith_ask_clean(struct kith_reply *r, const char *text);
 /* The texts of the array under `path`, joined by `between`; "" when there are none. */
 const char *kith_ask_texts(struct kith_reply *r, struct kith_value map, const char *path,
-			   const char *between, char *out, size_t size);
+			   const char *between);
 /* The map under `path`, of texts or numbers: "role=web rack=b7"; "" when it is empty. */
-const char *kith_ask_pairs(struct kith_value map, const char *path, char *out, size_t size);
+const char *kith_ask_pairs(struct kith_reply *r, struct kith_value map, const char *path);
 /* "17.2" from "epoch" and "seq". */
 const char *kith_ask_incarnation(struct kith_value map, char out[KITH_AGE_TEXT_MAX]);
 /* Returns "drained_until" to the second, or "" if the map lacks it. */
@@ -66,7 +70,7 @@ void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r);
 void kith_print_omitted_addrs(struct kith_cli *c, struct kith_reply *r, struct kith_value map,
 			      const char *label);
 /* Where a SERVICE is (query/codec/calls.h): "10.0.0.5:8080", "[fd00::5]:8080", "web.example.org"; all of its
- * addresses, or the first. Returns out. */
-const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool all, char *out, size_t size);
+ * addresses, or the first. */
+const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool all);
 
 #endif

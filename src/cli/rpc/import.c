@@ -211,7 +211,7 @@ static enum kith_exit write_files(struct kith_cli *c, const struct kith_args *a,
 static void say_imported(struct kith_cli *c, struct kith_reply *r)
 {
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "imported"));
-	char id[SHOWN_SIZE], fields[SHOWN_SIZE];
+	const char *skipped = kith_reply_text(r, r->root, "skipped", "");
 	struct kith_value one;
 
 	if (kith_reply_bool(r->root, "abridged", false))
@@ -220,7 +220,8 @@ static void say_imported(struct kith_cli *c, struct kith_reply *r)
 			"the files were registered; kithd did not store the long list of outcomes");
 	while (kith_value_next(&walk, &one)) {
 		const char *change = kith_reply_text(r, one, "change", "");
-		const char *subject = kith_clean(kith_reply_text(r, one, "id", ""), id, sizeof(id));
+		const char *subject = kith_ask_clean(r, kith_reply_text(r, one, "id", ""));
+		const char *ignored = kith_reply_text(r, one, "ignored", "");
 
 		if (*subject == '\0')
 			subject = "this host's checks";
@@ -229,17 +230,18 @@ static void say_imported(struct kith_cli *c, struct kith_reply *r)
 		else
 			kith_cli_say(c, "%s: %s", subject,
 				     strcmp(change, "added") == 0 ? "registered" : "updated");
-		if (*kith_clean(kith_reply_text(r, one, "ignored", ""), fields, sizeof(fields)))
+		if (*ignored != '\0')
 			kith_cli_say(c, "%s: warning: unsupported fields are ignored: %s", subject,
-				     fields);
+				     kith_ask_clean(r, ignored));
 	}
-	if (*kith_clean(kith_reply_text(r, r->root, "skipped", ""), fields, sizeof(fields)))
-		kith_cli_say(c, "skipped keys that define no service and no check: %s", fields);
+	if (*skipped != '\0')
+		kith_cli_say(c, "skipped keys that define no service and no check: %s",
+			     kith_ask_clean(r, skipped));
 }
 
 enum kith_exit kith_import(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
@@ -248,7 +250,6 @@ enum kith_exit kith_import(struct kith_cli *c, const struct kith_args *a)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", "set it in the file",
 					     "--%s cannot be used with --file",
 					     kith_fields[i].flag);
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	got = write_files(c, a, &q.w);
 	if (got == KITH_EXIT_YES)
@@ -259,7 +260,6 @@ enum kith_exit kith_import(struct kith_cli *c, const struct kith_args *a)
 		say_imported(c, &r);
 		kith_change_warn(c, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -114,26 +114,19 @@ static void print_rights(struct kith_cli *c, struct kith_reply *r, struct kith_v
 	const struct kith_value rights = kith_reply_get(member, "rights");
 	const char *patterns = kith_reply_text(r, member, "service_patterns", "");
 	struct kith_value_walk walk = kith_value_walk(rights);
-	char line[LINE_MAX_LEN], clean[LINE_MAX_LEN];
+	const char *line = "";
 	struct kith_value item;
-	struct kith_text t;
 
 	if (!kith_value_is(rights, KITH_TREE_ARRAY))
 		return;
-	kith_text_init(&t, line, sizeof(line));
 	while (kith_value_next(&walk, &item)) {
 		const char *word = kith_reply_word(r, item, "?");
 
-		kith_text_str(&t, t.len > 0 ? ", " : "");
-		kith_text_str(&t, word);
-		if (strcmp(word, "service") == 0 && *patterns != '\0') {
-			kith_text_str(&t, " (");
-			kith_text_str(&t, patterns);
-			kith_text_str(&t, ")");
-		}
+		line = kith_ask_printf(r, "%s%s%s", line, *line != '\0' ? ", " : "", word);
+		if (strcmp(word, "service") == 0 && *patterns != '\0')
+			line = kith_ask_printf(r, "%s (%s)", line, patterns);
 	}
-	fprintf(c->out, "%s  rights        %s\n", indent,
-		t.len > 0 ? kith_clean(line, clean, sizeof(clean)) : "none");
+	fprintf(c->out, "%s  rights        %s\n", indent, *line != '\0' ? kith_ask_clean(r, line) : "none");
 }
 
 static void print_drain(struct kith_cli *c, struct kith_reply *r, struct kith_value member,
@@ -141,14 +134,14 @@ static void print_drain(struct kith_cli *c, struct kith_reply *r, struct kith_va
 {
 	const bool is_drained = kith_reply_bool(member, "drained", false);
 	const char *reason = kith_reply_text(r, member, "drain_reason", "");
-	char until[KITH_DATE_SECOND], clean[LINE_MAX_LEN];
+	char until[KITH_DATE_SECOND];
 
 	if (is_drained)
 		fprintf(c->out, "%s  drained       by an operator; answers omit its services\n", indent);
 	if (*kith_ask_drain_end(r, member, until) != '\0')
 		fprintf(c->out, "%s  drain %-7s %s\n", indent, is_drained ? "ends" : "ended", until);
 	if (*reason != '\0')
-		fprintf(c->out, "%s  drain reason  %s\n", indent, kith_clean(reason, clean, sizeof(clean)));
+		fprintf(c->out, "%s  drain reason  %s\n", indent, kith_ask_clean(r, reason));
 }
 
 void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent)
@@ -162,7 +155,7 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 	const char *hint = kith_reply_text(r, r->root, "hint", "");
 	const char *returned = kith_reply_text(r, r->root, "returned.message", "");
 	const char *unseen = kith_reply_bool(member, "restored", false) ? "before the restart" : "never";
-	char age[KITH_AGE_TEXT_MAX], when[40], clean[LINE_MAX_LEN];
+	char age[KITH_AGE_TEXT_MAX], when[40];
 
 	fprintf(c->out, "%s%s is %s%s%s", indent, *name != '\0' ? name : id,
 		kith_color(c, kith_status_color(state)), state, kith_color(c, KITH_COLOR_NONE));
@@ -181,14 +174,14 @@ void kith_why_print(struct kith_cli *c, struct kith_reply *r, const char *indent
 		fprintf(c->out, "%s  last seen     %s%s\n", indent, strcmp(age, "-") != 0 ? age : unseen,
 			strcmp(age, "-") != 0 ? " ago" : "");
 	if (*returned != '\0')
-		fprintf(c->out, "%s  while away    %s\n", indent, kith_clean(returned, clean, sizeof(clean)));
+		fprintf(c->out, "%s  while away    %s\n", indent, kith_ask_clean(r, returned));
 	print_drain(c, r, member, indent);
 	print_rights(c, r, member, indent);
 	fprintf(c->out, "%s  verdict       %s\n", indent,
-		kith_clean(kith_reply_text(r, r->root, "message", "?"), clean, sizeof(clean)));
+		kith_ask_clean(r, kith_reply_text(r, r->root, "message", "?")));
 	if (*hint != '\0' && *indent == '\0') {
 		fputs("  next          ", c->out);
-		kith_cli_print_hint(c, c->out, kith_clean(hint, clean, sizeof(clean)));
+		kith_cli_print_hint(c, c->out, kith_ask_clean(r, hint));
 		kith_init_system_amend(c, c->out, 16, hint);
 	}
 	walk = kith_value_walk(kith_reply_get(r->root, "namesakes"));

@@ -54,7 +54,7 @@ static void report(struct kith_cli *c, const struct kith_reply *r)
 
 static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
@@ -67,11 +67,9 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 		kith_buf_fini(&q.buf);
 		return got;
 	}
-	kith_reply_init(&r);
 	got = kith_change_ask(c, "kith.chaos", &q, &r);
 	if (got == KITH_EXIT_YES)
 		report(c, &r);
-	kith_reply_fini(&r);
 	return got;
 }
 

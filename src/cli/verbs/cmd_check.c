@@ -6,6 +6,7 @@
 #include "cli/rpc/change.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { LINE_MAX_LEN = 200 };
@@ -25,13 +26,24 @@ static enum kith_color color_of(const char *health)
 }
 
 /* Omits a URL's credentials and query, because people paste this table into reports. */
-static const char *without_secrets(const char *text, char out[LINE_MAX_LEN])
+static const char *without_secrets(struct kith_reply *r, const char *text)
 {
+	const size_t size = 2 * strlen(text) + LINE_MAX_LEN;
+	char *out = malloc(size);
 	struct kith_text t;
 
-	kith_text_init(&t, out, LINE_MAX_LEN);
+	if (out == NULL)
+		return "?";
+	kith_text_init(&t, out, size);
 	kith_url_add_without_secrets(&t, text);
-	return out;
+	text = kith_reply_keep(r, kith_bytes_of(out), "?");
+	free(out);
+	return text;
+}
+
+static const char *first_line(struct kith_reply *r, const char *text)
+{
+	return kith_ask_printf(r, "%.*s", (int)strcspn(text, "\r\n"), text);
 }
 
 static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_value check,
@@ -41,9 +53,8 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 	const char *health = kith_reply_text(r, check, "health", "?");
 	const char *service = kith_reply_text(r, check, "service", "");
 	const char *tag = kith_reply_text(r, check, "tag", NULL);
-	char tagged[2 * LINE_MAX_LEN];
-	char since[KITH_AGE_TEXT_MAX], line[LINE_MAX_LEN], target[LINE_MAX_LEN];
-	size_t len = strcspn(output, "\r\n");
+	const char *line = first_line(r, has_short_target ? without_secrets(r, output) : output);
+	char since[KITH_AGE_TEXT_MAX];
 	const char *cells[] = {
 		health,
 		*service != '\0' ? service : "(host)",
@@ -54,13 +65,8 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 		kith_reply_text(r, check, "target", ""),
 	};
 
-	len = len < sizeof(line) ? len : sizeof(line) - 1;
-	memcpy(line, output, len);
-	line[len] = '\0';
 	if (has_short_target) {
-		cells[4] = without_secrets(cells[6], target);
-		without_secrets(output, line);
-		line[strcspn(line, "\r\n")] = '\0';
+		cells[4] = without_secrets(r, cells[6]);
 		cells[5] = line;
 	}
 	if (tag != NULL) {
@@ -69,10 +75,10 @@ static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_valu
 		const bool is_tagged = strcmp(health, "passing") == 0 && !is_superseded;
 		const char *shown = has_short_target && !is_tagged ? answer : "";
 
-		snprintf(tagged, sizeof(tagged), "%s%s%s%s%s", tag, shown[0] != '\0' ? ": " : "", shown,
-			 line[0] != '\0' ? ": " : "", line);
 		cells[0] = is_tagged ? "tagged" : "untagged";
-		cells[has_short_target ? 5 : 4] = tagged;
+		cells[has_short_target ? 5 : 4] =
+			kith_ask_printf(r, "%s%s%s%s%s", tag, shown[0] != '\0' ? ": " : "", shown,
+					line[0] != '\0' ? ": " : "", line);
 	}
 	kith_table_row(t, tag != NULL ? KITH_COLOR_GOOD : color_of(health), cells);
 }
@@ -92,7 +98,7 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	static const char *const many[] = {"STATE", "SERVICE", "KIND", "SINCE", "OUTPUT", "ID", "TARGET", NULL};
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "checks"));
 	struct kith_value check;
-	struct kith_table t;
+	KITH_SCOPED_TABLE(t);
 	bool failed, has_drained = false;
 
 	kith_table_init(&t, c->verbose ? many : c->plain ? few : usual);
@@ -108,18 +114,16 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	if (has_drained)
 		kith_cli_say(c, "kith: the result of a drained service may be older than your work on it\n"
 				"      to check it anew and put it back: kith undrain --wait");
-	kith_table_fini(&t);
 	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the checks") : KITH_EXIT_YES;
 }
 
 static enum kith_exit list(struct kith_cli *c, const char *id)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	enum kith_exit got = kith_ask_plain(c, "kith.checks", "id", id, &r);
 
 	if (got == KITH_EXIT_YES)
 		got = c->json ? kith_answer_value(c, r.root) : print(c, &r);
-	kith_reply_fini(&r);
 	return got;
 }
 
@@ -133,12 +137,11 @@ enum { WORDS = sizeof(words) / sizeof(words[0]) };
 static enum kith_exit report(struct kith_cli *c, const char *id, const char *health, const char *note)
 {
 	char service[LINE_MAX_LEN];
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 	const char *name;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "id", id);
 	kith_write_key_text(&q.w, "health", health);
@@ -155,7 +158,6 @@ static enum kith_exit report(struct kith_cli *c, const char *id, const char *hea
 			     health);
 	}
 	kith_change_warn(c, &r);
-	kith_reply_fini(&r);
 	return got;
 }
 

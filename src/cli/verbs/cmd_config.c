@@ -40,7 +40,7 @@ static bool is_local_state(const struct kith_cli *c, const char *state)
 /* If a kithd answers, copies its state directory, and its file unless `file` is set. */
 static void ask_paths(struct kith_cli *c, char file[KITH_PLACE_MAX], char state[KITH_PLACE_MAX])
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 
 	if (kith_ask_try(c, "kith.status", NULL, NULL, &r)) {
 		const char *its_file = kith_reply_text(&r, r.root, "daemon.config_path", "");
@@ -52,7 +52,6 @@ static void ask_paths(struct kith_cli *c, char file[KITH_PLACE_MAX], char state[
 		if (*state != '\0' && *file == '\0' && *its_file == '/' && access(its_file, F_OK) == 0)
 			snprintf(file, KITH_PLACE_MAX, "%s", its_file);
 	}
-	kith_reply_fini(&r);
 }
 
 static enum kith_exit run(struct kith_cli *c, const struct kith_args *a, const char *what,

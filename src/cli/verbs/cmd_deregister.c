@@ -9,11 +9,10 @@ enum { TEXT_MAX_LEN = 512 };
 static enum kith_exit kith_cmd_deregister(struct kith_cli *c, const struct kith_args *a)
 {
 	char name[TEXT_MAX_LEN];
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "id", a->operands[0]);
 	got = kith_change_ask(c, "kith.deregister", &q, &r);
@@ -24,7 +23,6 @@ static enum kith_exit kith_cmd_deregister(struct kith_cli *c, const struct kith_
 				   name, sizeof(name)));
 		kith_change_warn(c, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -18,22 +18,21 @@ static void print_records(struct kith_cli *c, struct kith_reply *r, struct kith_
 	static const char *const heads[] = {"NAME", "TTL", "TYPE", "DATA", NULL};
 	struct kith_value_walk walk = kith_value_walk(records);
 	struct kith_value record;
-	struct kith_table t;
+	KITH_SCOPED_TABLE(t);
 
 	if (kith_value_count(records) == 0)
 		return;
 	kith_table_init(&t, heads);
 	while (kith_value_next(&walk, &record)) {
-		char name[CELL_MAX], type[CELL_MAX], data[CELL_MAX], ttl[KITH_AGE_TEXT_MAX];
+		char name[CELL_MAX], type[CELL_MAX], ttl[KITH_AGE_TEXT_MAX];
 
 		snprintf(ttl, sizeof(ttl), "%u", (unsigned)kith_reply_uint(record, "ttl_s", 0));
 		kith_table_row(&t, KITH_COLOR_NONE,
 			       (const char *const[]){cell(r, record, "name", name), ttl,
 						     cell(r, record, "type", type),
-						     cell(r, record, "data", data)});
+						     kith_ask_clean(r, kith_reply_text(r, record, "data", "?"))});
 	}
 	kith_table_print(&t, c);
-	kith_table_fini(&t);
 }
 
 static void print_instances(struct kith_cli *c, struct kith_reply *r, struct kith_value instances)
@@ -41,7 +40,7 @@ static void print_instances(struct kith_cli *c, struct kith_reply *r, struct kit
 	static const char *const heads[] = {"REASON", "NODE", "ID", NULL};
 	struct kith_value_walk walk = kith_value_walk(instances);
 	struct kith_value instance;
-	struct kith_table t;
+	KITH_SCOPED_TABLE(t);
 
 	if (kith_value_count(instances) == 0)
 		return;
@@ -55,7 +54,6 @@ static void print_instances(struct kith_cli *c, struct kith_reply *r, struct kit
 						     cell(r, instance, "id", id)});
 	}
 	kith_table_print(&t, c);
-	kith_table_fini(&t);
 }
 
 static void print(struct kith_cli *c, struct kith_reply *r, struct kith_value dns, bool is_answered)
@@ -83,11 +81,10 @@ static void print(struct kith_cli *c, struct kith_reply *r, struct kith_value dn
 
 static enum kith_exit kith_cmd_dns(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", a->operands[0]);
 	if (a->operand_count > 1)
@@ -104,7 +101,6 @@ static enum kith_exit kith_cmd_dns(struct kith_cli *c, const struct kith_args *a
 		if (got == KITH_EXIT_YES && !is_answered)
 			got = KITH_EXIT_NO;
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -76,15 +76,16 @@ static void print_one(struct kith_cli *c, const struct kith_args *a, struct kith
 {
 	const char *id = a->operand_count > 0 ? a->operands[0] : NULL;
 	const char *lasting = kith_reply_text(r, r->root, "maintenance.prior_reason", NULL);
-	char clean[TEXT_MAX_LEN], word[KITH_SHELL_WORD_MAX], others[TEXT_MAX_LEN];
+	char clean[TEXT_MAX_LEN], word[KITH_SHELL_WORD_MAX];
 
 	kith_clean(id != NULL ? id : "", clean, sizeof(clean));
 	if (kith_change_is_none(r)) {
 		kith_cli_say(c, "%s is already drained; nothing changed",
 			     id != NULL ? clean : "this host");
 	} else {
-		kith_ask_texts(r, r->root, "maintenance.checked_elsewhere", ", ", others,
-			       sizeof(others));
+		const char *others =
+			kith_ask_texts(r, r->root, "maintenance.checked_elsewhere", ", ");
+
 		if (id == NULL || others[0] == '\0')
 			kith_cli_say(c, "%s %s drained (omitted from answers) but stay%s listed%s",
 				     id != NULL ? clean : "all services of this host",
@@ -105,7 +106,7 @@ static void print_one(struct kith_cli *c, const struct kith_args *a, struct kith
 
 static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	enum kith_exit got = kith_args_duration(c, a, "duration", &(int64_t){});
 
 	if (got == KITH_EXIT_YES)
@@ -123,7 +124,6 @@ static enum kith_exit kith_cmd_drain(struct kith_cli *c, const struct kith_args 
 		kith_choice_warn(c, a, &r);
 		kith_change_warn(c, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -12,14 +12,13 @@ static const struct kith_flag flags[] = {
 
 static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got = kith_content_ask(c, a, &q);
 
 	if (got != KITH_EXIT_YES)
 		return got;
 	kith_write_key_bool(&q.w, "coalesce", kith_args_has(a, "coalesce"));
-	kith_reply_init(&r);
 	got = kith_change_ask(c, "kith.event", &q, &r);
 	if (got == KITH_EXIT_YES && !c->json) {
 		if (c->plain)
@@ -28,7 +27,6 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 			kith_cli_say(c, "sent %s", a->operands[0]);
 		kith_ask_warn(c, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -38,7 +38,7 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	static const char *const heads[] = {"STATE", "LIST", "ENTRY", "USABLE", NULL};
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "failovers"));
 	struct kith_value list;
-	struct kith_table t;
+	KITH_SCOPED_TABLE(t);
 	bool failed;
 
 	kith_table_init(&t, heads);
@@ -51,7 +51,6 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 		kith_cli_say(
 			c, "kith: no failover entries; add a [failover.NAME] section to kith.conf");
 	failed = t.failed;
-	kith_table_fini(&t);
 	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot show the lists")
 		      : KITH_EXIT_YES;
 }
@@ -59,7 +58,7 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 static enum kith_exit kith_cmd_failover(struct kith_cli *c, const struct kith_args *a)
 {
 	const bool has_name = a->operand_count > 0;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	enum kith_exit got = kith_ask_plain(c, has_name ? "kith.failover" : "kith.failovers",
 					    "name", has_name ? a->operands[0] : NULL, &r);
 
@@ -73,7 +72,6 @@ static enum kith_exit kith_cmd_failover(struct kith_cli *c, const struct kith_ar
 			     "kith: no entry has a usable instance; kith services --all shows why");
 		got = KITH_EXIT_NO;
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -12,11 +12,10 @@ static const struct kith_flag kith_forget_flags[] = {
 static enum kith_exit kith_cmd_forget(struct kith_cli *c, const struct kith_args *a)
 {
 	const bool is_everywhere = kith_args_has(a, "everywhere");
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", a->operands[0]);
 	if (is_everywhere)
@@ -30,7 +29,6 @@ static enum kith_exit kith_cmd_forget(struct kith_cli *c, const struct kith_args
 					   : "other hosts still list it (see --everywhere)");
 		kith_cli_say(c, "If it is still alive, it rejoins automatically.");
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

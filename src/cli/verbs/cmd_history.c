@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <pwd.h>
 
-enum { LIMIT_MAX = 10000, TEXT_BYTES = 640 };
+enum { LIMIT_MAX = 10000 };
 
 static const struct kith_flag flags[] = {
 	{"since", 0, "WHEN", "only entries from an age or a UTC date on: 2h, 2026-11-23"},
@@ -18,7 +18,7 @@ static const struct kith_flag flags[] = {
 	{NULL, 0, NULL, NULL},
 };
 
-static const char *describe_caller(struct kith_reply *r, struct kith_value e, char out[TEXT_BYTES])
+static const char *describe_caller(struct kith_reply *r, struct kith_value e)
 {
 	const char *interface = kith_reply_text(r, e, "interface", NULL);
 	const uint64_t uid = kith_reply_uint(e, "uid", UINT64_MAX);
@@ -27,22 +27,18 @@ static const char *describe_caller(struct kith_reply *r, struct kith_value e, ch
 
 	if (interface == NULL)
 		return "";
-	if (uid == UINT64_MAX) {
-		snprintf(out, TEXT_BYTES, "%s/%s", kith_reply_text(r, e, "address", "?"),
-			 interface);
-		return out;
-	}
+	if (uid == UINT64_MAX)
+		return kith_ask_printf(r, "%s/%s", kith_reply_text(r, e, "address", "?"),
+				       interface);
 	user = getpwuid((uid_t)uid);
 	if (sudo_user != NULL)
-		snprintf(out, TEXT_BYTES, "sudo:%s/%s", sudo_user, interface);
-	else if (user != NULL)
-		snprintf(out, TEXT_BYTES, "%s/%s", user->pw_name, interface);
-	else
-		snprintf(out, TEXT_BYTES, "%" PRIu64 "/%s", uid, interface);
-	return out;
+		return kith_ask_printf(r, "sudo:%s/%s", sudo_user, interface);
+	if (user != NULL)
+		return kith_ask_printf(r, "%s/%s", user->pw_name, interface);
+	return kith_ask_printf(r, "%" PRIu64 "/%s", uid, interface);
 }
 
-static const char *describe_target(struct kith_reply *r, struct kith_value e, char out[TEXT_BYTES])
+static const char *describe_target(struct kith_reply *r, struct kith_value e)
 {
 	const char *id = kith_reply_text(r, e, "id", ""),
 		   *service = kith_reply_text(r, e, "service", id);
@@ -51,18 +47,16 @@ static const char *describe_target(struct kith_reply *r, struct kith_value e, ch
 		return "";
 	if (*id == '\0' || strcmp(service, id) == 0)
 		return service;
-	snprintf(out, TEXT_BYTES, "%s/%s", service, id);
-	return out;
+	return kith_ask_printf(r, "%s/%s", service, id);
 }
 
-static const char *describe_reason(struct kith_reply *r, struct kith_value e, char out[TEXT_BYTES])
+static const char *describe_reason(struct kith_reply *r, struct kith_value e)
 {
 	const char *reason = kith_reply_text(r, e, "reason", ""),
 		   *outcome = kith_reply_text(r, e, "outcome", "");
 
-	snprintf(out, TEXT_BYTES, "%s%s%s", outcome,
-		 *outcome != '\0' && *reason != '\0' ? ": " : "", reason);
-	return out;
+	return kith_ask_printf(r, "%s%s%s", outcome,
+			       *outcome != '\0' && *reason != '\0' ? ": " : "", reason);
 }
 
 static void print_reach(struct kith_cli *c, struct kith_reply *r)
@@ -86,18 +80,17 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "history"));
 	const uint64_t total = kith_reply_uint(r->root, "total", 0);
 	enum kith_exit got = KITH_EXIT_YES;
-	struct kith_table table;
+	KITH_SCOPED_TABLE(table);
 	struct kith_value e;
 
 	kith_table_init(&table, heads);
 	while (kith_value_next(&walk, &e)) {
-		char target[TEXT_BYTES], caller[TEXT_BYTES], reason[TEXT_BYTES];
 		const char *const cells[] = {kith_reply_text(r, e, "at", ""),
 					     kith_reply_text(r, e, "node", ""),
-					     describe_target(r, e, target),
+					     describe_target(r, e),
 					     kith_event_word(c, kith_reply_text(r, e, "event", "")),
-					     describe_caller(r, e, caller),
-					     describe_reason(r, e, reason)};
+					     describe_caller(r, e),
+					     describe_reason(r, e)};
 
 		kith_table_row(&table, KITH_COLOR_NONE, cells);
 	}
@@ -114,7 +107,6 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r)
 			     table.rows, total);
 	if (fflush(c->out) == 0)
 		print_reach(c, r);
-	kith_table_fini(&table);
 	return got;
 }
 
@@ -146,7 +138,7 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *limit = kith_args_get(a, "limit");
 	unsigned long count = 0;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
@@ -166,13 +158,11 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 		kith_buf_fini(&q.buf);
 		return got;
 	}
-	kith_reply_init(&r);
 	got = kith_ask(&q, c, "kith.history", &r);
 	if (got == KITH_EXIT_YES)
 		got = c->json ? kith_answer_value(c, r.root) : print(c, &r);
 	if (got == KITH_EXIT_YES && kith_reply_uint(r.root, "total", 0) == 0)
 		got = KITH_EXIT_NO;
-	kith_reply_fini(&r);
 	return got;
 }
 

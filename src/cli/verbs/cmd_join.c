@@ -189,7 +189,7 @@ static void print_seeds(struct kith_cli *c, struct kith_reply *r)
 	static const char *const heads[] = {"RESULT", "SEED", "ADDRESS", "DETAIL", NULL};
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "seeds"));
 	struct kith_value seed;
-	struct kith_table t;
+	KITH_SCOPED_TABLE(t);
 
 	kith_table_init(&t, heads);
 	while (kith_value_next(&walk, &seed)) {
@@ -203,13 +203,12 @@ static void print_seeds(struct kith_cli *c, struct kith_reply *r)
 	}
 	if (t.rows > 0)
 		kith_table_print(&t, c);
-	kith_table_fini(&t);
 }
 
 static enum kith_exit join_addrs(struct kith_cli *c, const struct kith_args *a)
 {
 	uint64_t wait_ms = JOIN_WAIT_MS;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
@@ -217,7 +216,6 @@ static enum kith_exit join_addrs(struct kith_cli *c, const struct kith_args *a)
 		wait_ms = (uint64_t)c->timeout_ms - (uint64_t)c->timeout_ms / 10;
 	else
 		c->timeout_ms = JOIN_TIMEOUT_MS;
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_array(&q.w, "addrs");
 	for (int i = 0; i < a->operand_count; i++)
@@ -234,7 +232,6 @@ static enum kith_exit join_addrs(struct kith_cli *c, const struct kith_args *a)
 				     (unsigned long long)kith_reply_uint(r.root, "contacted", 0),
 				     a->operand_count);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

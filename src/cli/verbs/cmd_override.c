@@ -8,8 +8,6 @@
 #include <errno.h>
 #include <string.h>
 
-enum { CELL_MAX = 512 };
-
 static const struct kith_flag kith_override_flags[] = {
 	{"weight", 0, "N", "publish this weight, from 0 to 65535"},
 	{"share", 0, "N%", "derive the weight, so that they get this part together"},
@@ -97,30 +95,29 @@ static enum kith_exit override(struct kith_cli *c, const struct kith_choice *s,
 
 /* --- the answer --- */
 
-static const char *note_of(struct kith_reply *r, struct kith_value v, char out[CELL_MAX])
+static const char *note_of(struct kith_reply *r, struct kith_value v)
 {
 	const char *until = kith_reply_text(r, v, "drained_until", "");
 	const bool is_absent = *kith_reply_text(r, v, "id", "") != '\0' &&
 			       !kith_reply_bool(v, "registered", false);
 
-	snprintf(out, CELL_MAX, "%s%s%s%s", *until != '\0' ? "drained until " : "", until,
-		 *until != '\0' && is_absent ? "; " : "", is_absent ? "not registered now" : "");
-	return out;
+	return kith_ask_printf(r, "%s%s%s%s", *until != '\0' ? "drained until " : "", until,
+			       *until != '\0' && is_absent ? "; " : "",
+			       is_absent ? "not registered now" : "");
 }
 
 static void add_row(struct kith_table *t, struct kith_reply *r, struct kith_value v)
 {
-	char weight[24] = "", tag[CELL_MAX], untag[CELL_MAX], meta[CELL_MAX], unmeta[CELL_MAX];
-	char note[CELL_MAX];
+	char weight[24] = "";
 	const char *id = kith_reply_text(r, v, "id", "");
 	const char *cells[] = {
 		*id != '\0' ? id : "(host)",
 		kith_reply_text(r, v, "share", weight),
-		kith_ask_texts(r, v, "tag", " ", tag, sizeof(tag)),
-		kith_ask_texts(r, v, "untag", " ", untag, sizeof(untag)),
-		kith_ask_pairs(v, "meta", meta, sizeof(meta)),
-		kith_ask_texts(r, v, "unmeta", " ", unmeta, sizeof(unmeta)),
-		note_of(r, v, note),
+		kith_ask_texts(r, v, "tag", " "),
+		kith_ask_texts(r, v, "untag", " "),
+		kith_ask_pairs(r, v, "meta"),
+		kith_ask_texts(r, v, "unmeta", " "),
+		note_of(r, v),
 	};
 
 	if (!kith_value_is(kith_reply_get(v, "weight"), KITH_TREE_NIL))
@@ -134,7 +131,6 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r, const char
 					    "META", "UNMETA", "NOTE", NULL};
 	struct kith_value_walk walk = kith_value_walk(kith_reply_get(r->root, "overrides"));
 	const char *warning = kith_reply_text(r, r->root, "warning", NULL);
-	char clean[CELL_MAX];
 	struct kith_table t;
 	struct kith_value v;
 	bool failed;
@@ -144,15 +140,14 @@ static enum kith_exit print(struct kith_cli *c, struct kith_reply *r, const char
 		add_row(&t, r, v);
 	failed = t.failed;
 	if (t.rows == 0)
-		kith_cli_say(c, "%s has no override",
-			     kith_clean(id != NULL ? id : "this host", clean, sizeof(clean)));
+		kith_cli_say(c, "%s has no override", id != NULL ? id : "this host");
 	else if (id == NULL || !c->quiet) /* after a change, the table only confirms it */
 		kith_table_print(&t, c);
 	kith_table_fini(&t);
 	if (kith_change_is_none(r))
 		kith_cli_say(c, "nothing changed");
 	if (warning != NULL)
-		fprintf(c->err, "kith: warning: %s\n", kith_clean(warning, clean, sizeof(clean)));
+		fprintf(c->err, "kith: warning: %s\n", kith_ask_clean(r, warning));
 	if (id != NULL)
 		kith_change_warn(c, r);
 	return failed ? kith_cli_fail_errno(c, ENOMEM, NULL, "cannot list the overrides")
@@ -163,7 +158,7 @@ static enum kith_exit kith_cmd_override(struct kith_cli *c, const struct kith_ar
 {
 	const char *id = a->operand_count > 0 ? a->operands[0] : NULL;
 	enum kith_exit got = validate(c, a);
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 
 	if (got != KITH_EXIT_YES)
 		return got;
@@ -177,7 +172,6 @@ static enum kith_exit kith_cmd_override(struct kith_cli *c, const struct kith_ar
 		kith_choice_warn(c, a, &r);
 		kith_undo_say(c, KITH_UNDONE_OVERRIDE, a, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

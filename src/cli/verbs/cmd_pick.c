@@ -20,9 +20,9 @@ static void print(struct kith_cli *c, struct kith_reply *r)
 	struct kith_value s;
 
 	while (kith_value_next(&walk, &s)) {
-		char place[PLACE_MAX], clean[PLACE_MAX], node[PLACE_MAX], id[PLACE_MAX];
+		char clean[PLACE_MAX], node[PLACE_MAX], id[PLACE_MAX];
 
-		kith_clean(kith_service_place(r, s, false, place, sizeof(place)), clean, sizeof(clean));
+		kith_clean(kith_service_place(r, s, false), clean, sizeof(clean));
 		kith_clean(kith_reply_text(r, s, "node", "?"), node, sizeof(node));
 		kith_clean(kith_reply_text(r, s, "id", "?"), id, sizeof(id));
 		if (c->verbose || c->plain)
@@ -36,7 +36,7 @@ static enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *
 {
 	const char *of = kith_args_get(a, "of"), *count = kith_args_get(a, "count");
 	unsigned long number = 1;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
@@ -46,7 +46,6 @@ static enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *
 	if (count != NULL && !kith_number_parse(count, 1, KITH_PICKED_MAX, &number))
 		return kith_cli_fail(c, KITH_EXIT_USAGE, "usage", NULL,
 				     "--count: '%s' is not a number from 1 to %d", count, KITH_PICKED_MAX);
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "key", a->operands[0]);
 	kith_write_key_text(&q.w, "name", of);
@@ -67,7 +66,6 @@ static enum kith_exit kith_cmd_pick(struct kith_cli *c, const struct kith_args *
 		kith_cli_say(c, "kith: no usable instance; kith services --all shows why");
 		got = KITH_EXIT_NO;
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -69,12 +69,11 @@ static enum kith_exit one_round(struct kith_caller *k, const char *node, struct 
 {
 	struct kith_cli *c = k->cli;
 	struct kith_value ping;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 	double us;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", node);
 	kith_write_end(&q.w);
@@ -93,7 +92,6 @@ static enum kith_exit one_round(struct kith_caller *k, const char *node, struct 
 			print_round(c, rounds, &r, ping);
 		fflush(c->out);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

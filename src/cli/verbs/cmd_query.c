@@ -145,7 +145,7 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 	unsigned long relays = 0;
 	struct tally t = {0};
 	struct kith_caller k;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
@@ -160,7 +160,6 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 	kith_write_key_u64(&q.w, "relays", relays);
 	kith_write_key_u64(&q.w, "timeout_ms", (uint64_t)c->timeout_ms);
 	kith_write_end(&q.w);
-	kith_reply_init(&r);
 	kith_answer_init(&t.json, true);
 	kith_write_key_array(&t.json.w, "results");
 	got = kith_caller_open(&k, c);
@@ -175,7 +174,6 @@ static enum kith_exit run(struct kith_cli *c, const struct kith_args *a)
 	kith_caller_close(&k);
 	kith_buf_fini(&t.json.buf);
 	kith_buf_fini(&q.buf);
-	kith_reply_fini(&r);
 	return got;
 }
 

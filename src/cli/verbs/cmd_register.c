@@ -70,11 +70,10 @@ static enum kith_exit register_one(struct kith_cli *c, const struct kith_args *a
 {
 	char name[KITH_DEFINE_NAME_MAX];
 	unsigned long port;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	got = kith_define_read(c, "register", a->operands[0], name, &port);
 	if (got == KITH_EXIT_YES)
@@ -92,7 +91,6 @@ static enum kith_exit register_one(struct kith_cli *c, const struct kith_args *a
 		kith_define_warn(c, a);
 		kith_change_warn(c, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

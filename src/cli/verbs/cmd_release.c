@@ -6,7 +6,7 @@
 
 static enum kith_exit kith_cmd_release(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	const enum kith_exit got = kith_change_call(c, "kith.release", a->operands[0], &r);
 
 	if (got == KITH_EXIT_YES && !c->json)
@@ -16,7 +16,6 @@ static enum kith_exit kith_cmd_release(struct kith_cli *c, const struct kith_arg
 			"independently.",
 			kith_reply_text(&r, r.root, "released.name", a->operands[0]),
 			kith_reply_text(&r, r.root, "released.state", "?"));
-	kith_reply_fini(&r);
 	return got;
 }
 

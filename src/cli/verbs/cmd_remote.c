@@ -45,7 +45,7 @@ static int answer(void *ctx, struct kith_bytes bytes, struct kith_buf *reply)
 	const struct kith_cli *run = ctx;
 	struct kith_cli c = *run;
 	struct kith_answer an;
-	struct kith_reply request;
+	KITH_SCOPED_REPLY(request);
 	uint64_t timeout_ms;
 	const char *step;
 	size_t used;
@@ -53,7 +53,6 @@ static int answer(void *ctx, struct kith_bytes bytes, struct kith_buf *reply)
 
 	if (run->socket == run->default_socket.path) /* a step may start the user's kithd */
 		c.socket = kith_default_socket_init(&c.default_socket);
-	kith_reply_init(&request);
 	if (bytes.len > 0) /* a bad request names no step */
 		(void)kith_reply_feed(&request, bytes.p, bytes.len, &used);
 	step = kith_reply_text(&request, request.root, "step", "");
@@ -69,7 +68,6 @@ static int answer(void *ctx, struct kith_bytes bytes, struct kith_buf *reply)
 	if (c.failure.exit != KITH_EXIT_YES)
 		kith_answer_failure(&an, &c.failure);
 	kith_write_end(&an.w);
-	kith_reply_fini(&request);
 	return fd;
 }
 

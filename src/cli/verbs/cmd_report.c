@@ -17,10 +17,10 @@ static void print_state(struct kith_cli *c, struct kith_reply *r)
 {
 	const struct kith_value s = kith_reply_get(r->root, "reported");
 	const char *state = kith_reply_text(r, s, "breaker.state", "closed");
-	char name[TEXT_SIZE], raw[TEXT_SIZE], place[TEXT_SIZE], left[KITH_AGE_TEXT_MAX];
+	char name[TEXT_SIZE], place[TEXT_SIZE], left[KITH_AGE_TEXT_MAX];
 
 	kith_clean(kith_reply_text(r, s, "name", "?"), name, sizeof(name));
-	kith_clean(kith_service_place(r, s, false, raw, sizeof(raw)), place, sizeof(place));
+	kith_clean(kith_service_place(r, s, false), place, sizeof(place));
 	if (strcmp(state, "open") == 0)
 		kith_cli_say(c, "%s at %s: breaker open; this host's answers omit it for %s", name,
 			     place, kith_ask_age(s, "breaker.left_ms", left));
@@ -35,11 +35,10 @@ static void print_state(struct kith_cli *c, struct kith_reply *r)
 
 static enum kith_exit kith_cmd_report(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", a->operands[0]);
 	kith_write_key_text(&q.w, "instance", a->operands[1]);
@@ -49,7 +48,6 @@ static enum kith_exit kith_cmd_report(struct kith_cli *c, const struct kith_args
 	got = kith_change_ask(c, "kith.report", &q, &r);
 	if (got == KITH_EXIT_YES && !c->json)
 		print_state(c, &r);
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -94,7 +94,7 @@ static enum kith_exit take_member(struct kith_cli *c, const struct kith_listed *
 static enum kith_exit find(struct kith_cli *c, const char *name, struct target *t)
 {
 	struct kith_listed m;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	enum kith_exit got = kith_ask_plain(c, "kith.member", "name", name, &r);
 
 	t->is_unlisted = got == KITH_EXIT_NO;
@@ -118,7 +118,6 @@ static enum kith_exit find(struct kith_cli *c, const char *name, struct target *
 		memset(&c->failure, 0, sizeof(c->failure));
 		got = judge_kind(c, t, false);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 
@@ -269,10 +268,9 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 	const struct kith_revoking what = {.action = "revoked", .what.target = t->mid, .until_s = t->until,
 					   .is_member = t->cert.not_after > (int64_t)time(NULL),
 					   .is_below = t->is_below};
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	enum kith_exit got;
 
-	kith_reply_init(&r);
 	got = kith_revocation_enforce(c, &t->impact, &what, &r);
 	if (got == KITH_EXIT_YES && !is_ticket)
 		warn_if_unknown(c, name, t);
@@ -292,7 +290,6 @@ static enum kith_exit send(struct kith_cli *c, const char *name, bool is_ticket,
 	if (got == KITH_EXIT_YES ? !(is_ticket && kith_change_is_none(&r))
 				 : strcmp(c->failure.code, "isolated") == 0)
 		advise(c, is_ticket, t);
-	kith_reply_fini(&r);
 	return got;
 }
 

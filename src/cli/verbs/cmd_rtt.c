@@ -24,11 +24,10 @@ static void print(struct kith_cli *c, struct kith_reply *r)
 
 static enum kith_exit kith_cmd_rtt(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_ask q;
 	enum kith_exit got;
 
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", a->operands[a->operand_count - 1]);
 	if (a->operand_count > 1)
@@ -40,7 +39,6 @@ static enum kith_exit kith_cmd_rtt(struct kith_cli *c, const struct kith_args *a
 		print(c, &r);
 		kith_ask_warn(c, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

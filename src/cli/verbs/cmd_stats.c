@@ -116,7 +116,7 @@ static void print_changes(struct kith_cli *c, const struct kith_reply *r,
 	struct counters it = counters_of(r);
 	char name[NAME_MAX_LEN], number[32], change[32], rate[32];
 	struct kith_value value;
-	struct kith_table t;
+	KITH_SCOPED_TABLE(t);
 
 	kith_table_init(&t, heads);
 	while (counters_next(&it, name, &value)) {
@@ -134,7 +134,6 @@ static void print_changes(struct kith_cli *c, const struct kith_reply *r,
 	if (!c->plain)
 		fputc('\n', c->out);
 	fflush(c->out);
-	kith_table_fini(&t);
 }
 
 static enum kith_exit repeat(struct kith_cli *c, const struct kith_args *a, int64_t every_ms,
@@ -167,7 +166,7 @@ static enum kith_exit repeat(struct kith_cli *c, const struct kith_args *a, int6
 static enum kith_exit kith_cmd_stats(struct kith_cli *c, const struct kith_args *a)
 {
 	const char *every = kith_args_get(a, "every");
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	int64_t every_ms = 0;
 	enum kith_exit got;
 
@@ -180,7 +179,6 @@ static enum kith_exit kith_cmd_stats(struct kith_cli *c, const struct kith_args 
 		got = repeat(c, a, every_ms, &r);
 	else if (got == KITH_EXIT_YES)
 		got = c->json ? print_json(c, &r) : print_once(c, &r);
-	kith_reply_fini(&r);
 	return got;
 }
 

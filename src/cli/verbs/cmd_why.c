@@ -7,7 +7,7 @@
 
 static enum kith_exit kith_cmd_why(struct kith_cli *c, const struct kith_args *a)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	enum kith_exit got = kith_ask_plain(c, "kith.why", "name", a->operands[0], &r);
 
 	if (got == KITH_EXIT_YES && c->json) {
@@ -16,7 +16,6 @@ static enum kith_exit kith_cmd_why(struct kith_cli *c, const struct kith_args *a
 		kith_why_print(c, &r, "");
 		kith_ask_warn(c, &r);
 	}
-	kith_reply_fini(&r);
 	return got;
 }
 

@@ -230,18 +230,16 @@ bool kith_demo_ask(const struct kith_demo_cluster *d, struct kith_cli *c, unsign
 bool kith_demo_register(const struct kith_demo_cluster *d, struct kith_cli *c, unsigned node,
 			const char *name, uint16_t port)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 	struct kith_cli to;
 	struct kith_ask q;
 	bool ok;
 
 	address(&to, d, c, node);
-	kith_reply_init(&r);
 	kith_ask_init(&q);
 	kith_write_key_text(&q.w, "name", name);
 	kith_write_key_u64(&q.w, "port", port);
 	ok = kith_ask(&q, &to, "kith.register", &r) == KITH_EXIT_YES;
-	kith_reply_fini(&r);
 	return ok;
 }
 

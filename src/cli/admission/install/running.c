@@ -89,14 +89,11 @@ enum kith_exit kith_running_take_certificate(struct kith_cli *c, const char *dir
 enum kith_exit kith_running_take_keys(struct kith_cli *c, const char *dir,
 				      const struct kith_idfile *f)
 {
-	struct kith_reply r;
-	enum kith_exit got;
+	KITH_SCOPED_REPLY(r);
 
 	if (kith_receipt_holder(dir) == KITH_HOLDER_EMBEDDED)
 		return await_receipt(c, dir, f, KITH_RECEIPT_KEYS);
-	got = kith_ask_plain(c, "kith.reload", NULL, NULL, &r);
-	kith_reply_fini(&r);
-	return got;
+	return kith_ask_plain(c, "kith.reload", NULL, NULL, &r);
 }
 
 enum kith_exit kith_running_lags(struct kith_cli *c, const char *path)

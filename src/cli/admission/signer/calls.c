@@ -8,13 +8,10 @@
 enum kith_exit kith_vouch_tell(struct kith_cli *c, const struct kith_vouching_line *line)
 {
 	char hex[2 * KITH_VOUCHING_MAX + 1];
-	struct kith_reply r;
-	enum kith_exit got;
+	KITH_SCOPED_REPLY(r);
 
 	kith_hex_write(line->bytes, line->len, hex);
-	got = kith_ask_plain(c, "kith.vouch", "vouching", hex, &r);
-	kith_reply_fini(&r);
-	return got;
+	return kith_ask_plain(c, "kith.vouch", "vouching", hex, &r);
 }
 
 enum kith_exit kith_vouch_try_to_tell(struct kith_cli *c, const struct kith_vouching_line *line,

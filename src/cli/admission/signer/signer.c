@@ -85,14 +85,13 @@ static void retire_unlisted(struct kith_signer *s)
 static void read_hubs(const struct kith_cli *c, struct kith_signer *s)
 {
 	struct kith_cli asking = *c;
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 
 	if (s->file->cluster_key_count == 0 || !kith_signer_reaches_cluster(s))
 		return;
 	if (kith_ask_plain(&asking, "kith.hubs", NULL, NULL, &r) == KITH_EXIT_YES &&
 	    kith_reply_bool(r.root, "is_partial", false))
 		s->hubs = kith_signer_read_hubs(s, &r);
-	kith_reply_fini(&r);
 }
 
 enum kith_exit kith_signer_need_kithd(struct kith_cli *c, const struct kith_signer *s)

@@ -28,7 +28,7 @@ void kith_host_warn_of_namesakes(struct kith_cli *c, const char *name, const cha
 	struct kith_value_walk walk;
 	struct kith_value other;
 	char id[KITH_ID_TEXT + 8];
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 
 	(void)kith_ask_try(c, "kith.member", "name", host_id, &r);
 	walk = kith_value_walk(kith_reply_get(r.root, "namesakes"));
@@ -39,5 +39,4 @@ void kith_host_warn_of_namesakes(struct kith_cli *c, const char *name, const cha
 				"      Remove one of the two; see NAMES in kith-admission(7).\n",
 				kith_clean(kith_reply_text(&r, other, "id", "?"), id, sizeof(id)),
 				name);
-	kith_reply_fini(&r);
 }

@@ -38,7 +38,7 @@ static void note(struct poll *p, const char *source, const char *result)
  * An answered datagram, or else a sync, shows that the certificate is accepted. */
 static void ping(struct poll *p, const char *id, const char *name, unsigned weight)
 {
-	struct kith_reply r;
+	KITH_SCOPED_REPLY(r);
 
 	(void)kith_ask_try(p->c, "kith.ping", "name", id, &r);
 	p->asked++;
@@ -52,7 +52,6 @@ static void ping(struct poll *p, const char *id, const char *name, unsigned weig
 	} else {
 		note(p, name, kith_reply_text(&r, r.root, "ping.direct.message", "not tried"));
 	}
-	kith_reply_fini(&r);
 }
 
 static bool is_over(const struct poll *p)
