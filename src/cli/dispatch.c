@@ -229,6 +229,7 @@ int kith_cli_run(int argc, char **argv, FILE *out, FILE *err)
 		.err = err,
 		.program = argc > 0 ? argv[0] : "kith",
 		.verbs = kith_verbs,
+		.member_verb_len = kith_member_verb_len,
 		.timeout_ms = TIMEOUT_MS,
 		.json = wants_json(argc, argv),
 	};

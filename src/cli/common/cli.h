@@ -59,6 +59,7 @@ struct kith_cli {
 	int64_t timeout_ms;    /* for each answer of kithd */
 	bool timeout_given;    /* by --timeout; else a verb that takes long may raise it */
 	const struct kith_verb *const *verbs; /* all verbs, then NULL; borrowed */
+	size_t (*member_verb_len)(const struct kith_verb *const *verbs, const char *text); /* see verb.h */
 	struct kith_failure failure;
 };
 

@@ -223,5 +223,6 @@ const struct kith_verb kith_verb_handle = {
 	.flags = flags,
 	.operands_max = -1,
 	.via = kith_via_refused,
+	.asks_own_kithd = true,
 	.run = run,
 };

@@ -22,6 +22,25 @@ const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, con
 	return NULL;
 }
 
+size_t kith_member_verb_len(const struct kith_verb *const *verbs, const char *text)
+{
+	char name[16] = "", word[16] = "", *operands[] = {word};
+	const struct kith_verb *verb;
+
+	(void)sscanf(text, "%15[a-z]%*1[ ]%15[a-z]", name, word);
+	verb = kith_verb_find(verbs, name);
+	if (verb == NULL)
+		return 0;
+	if (verb->via == NULL || verb->asks_own_kithd)
+		return strlen(name);
+	if (verb->via(&(struct kith_args){.operands = operands, .operand_count = 1}) != KITH_VIA_USED)
+		return 0;
+	for (const struct kith_subcommand *s = verb->subcommands; s != NULL && s->name != NULL; s++)
+		if (strcmp(s->name, word) == 0)
+			return strlen(name) + 1 + strlen(word);
+	return strlen(name);
+}
+
 enum kith_exit kith_subcommand_find(struct kith_cli *c, const struct kith_verb *verb, const char *name,
 				    const struct kith_subcommand **found)
 {

@@ -54,6 +54,7 @@ struct kith_verb {
 	const char *words; /* blank-separated; or NULL */
 	const struct kith_subcommand *subcommands; /* the first operand names one; or NULL */
 	enum kith_via (*via)(const struct kith_args *a); /* NULL: KITH_VIA_USED */
+	bool asks_own_kithd; /* although it refuses --via */
 	enum kith_exit (*run)(struct kith_cli *c, const struct kith_args *a);
 };
 
@@ -117,6 +118,9 @@ enum kith_via kith_via_ignored(const struct kith_args *a);
 enum kith_via kith_via_refused(const struct kith_args *a);
 /* NULL: no such verb. */
 const struct kith_verb *kith_verb_find(const struct kith_verb *const *verbs, const char *name);
+/* If `text` begins with a command that addresses one member, returns the length of the words that
+ * decide so, after which --via and --socket belong. Otherwise returns 0. */
+size_t kith_member_verb_len(const struct kith_verb *const *verbs, const char *text);
 /* USAGE: the verb has no such subcommand. */
 enum kith_exit kith_subcommand_find(struct kith_cli *c, const struct kith_verb *verb, const char *name,
 				    const struct kith_subcommand **found);

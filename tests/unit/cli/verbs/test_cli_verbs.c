@@ -163,6 +163,13 @@ static void hints_address_the_named_member(void **state)
 		 "on that host: start it; or: kith forget --via b c"},
 		{NULL, "/s", "If other hosts list it, run there: kith forget NAME", NULL},
 		{"b", NULL, "see kith help drain", NULL},
+		{NULL, "/s", "kith override lists them", "kith override --socket /s lists them"},
+		{NULL, "/s", "see kith why c", "see kith why --socket /s c"},
+		{"b", NULL, "run kith promote db", "run kith promote --via b db"},
+		{"b", NULL, "see kith authority list", "see kith authority list --via b"},
+		{"b", NULL, "see kith key list, or kith authority seeds; then kith join FILE", NULL},
+		{"b", NULL, "run on the other's host: kith promote ID", NULL},
+		{"b", NULL, "this kith is older", NULL},
 		{NULL, "/s", "To prevent that: kith leave --permanent",
 		 "To prevent that: kith leave --socket /s --permanent"},
 		{"b", NULL, "To undo: kith tag set 'a=don'\\''t kith drain -- x'",
@@ -173,7 +180,8 @@ static void hints_address_the_named_member(void **state)
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
 		char text[128] = "";
 		struct kith_cli c = {.err = fmemopen(text, sizeof(text), "w"),
-				     .via_flag = rows[i].via, .socket_flag = rows[i].socket};
+				     .via_flag = rows[i].via, .socket_flag = rows[i].socket,
+				     .verbs = kith_verbs, .member_verb_len = kith_member_verb_len};
 
 		assert_non_null(c.err);
 		kith_cli_print_hint(&c, c.err, rows[i].hint);
@@ -186,7 +194,8 @@ static void hints_address_the_named_member(void **state)
 static void a_command_in_the_users_text_stays(void **state)
 {
 	char text[256] = "";
-	struct kith_cli c = {.err = fmemopen(text, sizeof(text), "w"), .via_flag = "b"};
+	struct kith_cli c = {.err = fmemopen(text, sizeof(text), "w"), .via_flag = "b",
+			     .verbs = kith_verbs, .member_verb_len = kith_member_verb_len};
 
 	(void)state;
 	assert_non_null(c.err);
