@@ -162,10 +162,6 @@ def a_registration_names_what_it_drops(d):
     for words in ["api", "--tag", "x"], ["api", "--json"], ["--file", "api.json"]:
         assert "dropped" not in d.kith(*whole) + d.kith(*whole, "--tag", "y", "--check-interval", "1m")
         assert dropped in d.kith("register", *words)
-    twice = "--check-tcp", "1", "--check-tcp", "2"
-    for words in ["register", "api", *twice], ["run", "--service", "once", *twice, "true"]:
-        assert re.findall("dropped [^,]*", d.kith(*words)) == ["dropped --check-tcp '1'"]
-    assert checks(d, "api", "target") == ["127.0.0.1:2"]
 
 
 def a_long_list_of_losses_is_cut_between_characters(d):

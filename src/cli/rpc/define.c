@@ -27,10 +27,10 @@ enum kith_exit kith_define_read(struct kith_cli *c, const char *what, const char
 	return KITH_EXIT_YES;
 }
 
-static bool is_secret(const struct kith_flag *flag)
+static bool is_secret(const char *flag)
 {
 	for (int id = 0; id < KITH_FIELD_COUNT; id++)
-		if (kith_fields[id].flag != NULL && strcmp(kith_fields[id].flag, flag->name) == 0)
+		if (kith_fields[id].flag != NULL && strcmp(kith_fields[id].flag, flag) == 0)
 			return kith_field_is_secret((enum kith_field_id)id);
 	return false;
 }
@@ -41,14 +41,14 @@ enum kith_exit kith_define_hide_secrets(struct kith_cli *c, struct kith_args *a,
 	char *next;
 
 	for (unsigned i = 0; i < a->given_count; i++)
-		size += is_secret(a->given[i].flag) ? strlen(a->given[i].value) + 1 : 0;
+		size += is_secret(a->given[i].flag->name) ? strlen(a->given[i].value) + 1 : 0;
 	next = *copies = malloc(size);
 	if (next == NULL)
 		return kith_cli_fail_errno(c, ENOMEM, NULL, "cannot copy the command line");
 	for (unsigned i = 0; i < a->given_count; i++) {
 		char *shown = a->given[i].value;
 
-		if (!is_secret(a->given[i].flag))
+		if (!is_secret(a->given[i].flag->name))
 			continue;
 		size = strlen(shown) + 1;
 		a->given[i].value = memcpy(next, shown, size);
@@ -72,7 +72,7 @@ static bool is_repeatable(const struct kith_field *f)
 	       f->type == KITH_VALUE_PORTS;
 }
 
-/* Returns the i-th text of a field, or NULL. A single value is the last one given. */
+/* Returns the i-th text of a field, or NULL. */
 static const char *text_of(const struct kith_args *a, const struct kith_field *f, size_t i)
 {
 	unsigned at = 0;
@@ -133,6 +133,50 @@ static enum kith_exit refuse_value(struct kith_cli *c, const struct kith_field *
 			     f->flag, text, (int)f->least, (int)f->greatest);
 }
 
+/* Whether two values of one flag compete: all do, or of pairs those with the same key. */
+static bool is_rival(const char *first, const char *second, bool are_pairs)
+{
+	const size_t key_len = strcspn(first, "=");
+
+	return strcmp(first, second) != 0 &&
+	       (!are_pairs || (first[key_len] == '=' && strncmp(first, second, key_len + 1) == 0));
+}
+
+enum kith_exit kith_define_once(struct kith_cli *c, const struct kith_args *a, const char *flag,
+				bool are_pairs, const char *hint)
+{
+	const char *first, *second;
+
+	for (unsigned at = 0; (first = kith_args_next(a, flag, &at)) != NULL;) {
+		for (unsigned next = at; (second = kith_args_next(a, flag, &next)) != NULL;) {
+			if (!is_rival(first, second, are_pairs))
+				continue;
+			(void)kith_cli_fail(c, KITH_EXIT_USAGE, "usage", hint != NULL ? hint : "remove one of them",
+					    "--%s has two values", flag);
+			return is_secret(flag) ? KITH_EXIT_USAGE
+					       : kith_cli_append(c, ", '%s' and '%s'", first, second);
+		}
+	}
+	return KITH_EXIT_YES;
+}
+
+enum kith_exit kith_define_refuse_repeats(struct kith_cli *c, const struct kith_args *a)
+{
+	static const char checks[] = "for several checks of one kind, use kith.conf or kith register --file";
+	enum kith_exit got = KITH_EXIT_YES;
+
+	for (enum kith_field_id id = 0; id < KITH_FIELD_COUNT && got == KITH_EXIT_YES; id++) {
+		const struct kith_field *f = &kith_fields[id];
+		const bool are_pairs = f->type == KITH_VALUE_PAIRS || f->type == KITH_VALUE_PORTS;
+		const char *hint = id == KITH_FIELD_CHECK_CODES ? "give one list, as in 200-299,401"
+				   : f->place != KITH_PLACE_SERVICE ? checks : NULL;
+
+		if (f->flag != NULL && id != KITH_FIELD_PORT && (are_pairs || !is_repeatable(f)))
+			got = kith_define_once(c, a, f->flag, are_pairs, hint);
+	}
+	return got;
+}
+
 static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a, enum kith_field_id id)
 {
 	const struct kith_field *f = &kith_fields[id];
@@ -185,24 +229,6 @@ enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, 
 		kith_fields_write(w, source);
 	}
 	return got;
-}
-
-void kith_define_warn(struct kith_cli *c, const struct kith_args *a)
-{
-	for (const struct kith_field *f = kith_fields; f < kith_fields + KITH_FIELD_COUNT; f++) {
-		unsigned at = 0;
-		const char *text;
-		char clean[128];
-
-		if (c->json || f->place != KITH_PLACE_KIND || f->flag == NULL || is_repeatable(f))
-			continue;
-		while ((text = kith_args_next(a, f->flag, &at)) != NULL)
-			if (strcmp(text, text_of(a, f, 0)) != 0)
-				fprintf(c->err,
-					"kith: dropped --%s '%s', because only the last one counts; "
-					"define several checks of one kind in kith.conf\n",
-					f->flag, kith_clean(text, clean, sizeof clean));
-	}
 }
 
 const char *kith_define_id(const struct kith_args *a, const char *name)

@@ -29,8 +29,11 @@ enum kith_exit kith_define_write(struct kith_cli *c, const struct kith_args *a, 
 /* Overwrites the secrets of checks in the command line, which every user can read, and points `a` at
  * copies. The caller frees *copies after its last use of `a`. */
 enum kith_exit kith_define_hide_secrets(struct kith_cli *c, struct kith_args *a, char **copies);
-/* Warns of each check that a later flag of its kind replaces. */
-void kith_define_warn(struct kith_cli *c, const struct kith_args *a);
+/* USAGE: the flag has two different values, or with `are_pairs` two for one key. `hint` may be NULL. */
+enum kith_exit kith_define_once(struct kith_cli *c, const struct kith_args *a, const char *flag,
+				bool are_pairs, const char *hint);
+/* The same for the flags of all fields that hold one value. */
+enum kith_exit kith_define_refuse_repeats(struct kith_cli *c, const struct kith_args *a);
 /* What it is told apart by: --id, or the name. */
 const char *kith_define_id(const struct kith_args *a, const char *name);
 /* kithd's usage errors start with an argument of the call, such as 'target'. Replaces that argument in

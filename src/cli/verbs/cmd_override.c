@@ -3,6 +3,7 @@
 #include "cli/verbs/verb.h"
 
 #include "cli/rpc/change.h"
+#include "cli/rpc/define.h"
 #include "cli/rpc/everywhere.h"
 
 #include <errno.h>
@@ -50,7 +51,8 @@ static enum kith_exit validate(struct kith_cli *c, const struct kith_args *a)
 			return kith_cli_fail(c, KITH_EXIT_USAGE, "usage",
 					     "to remove a key, use --unmeta",
 					     "--meta: '%s' is not KEY=VALUE", text);
-	return kith_choice_validate(c, a);
+	return kith_define_refuse_repeats(c, a) == KITH_EXIT_YES ? kith_choice_validate(c, a)
+								 : KITH_EXIT_USAGE;
 }
 
 static void write_texts(struct kith_writer *w, const struct kith_args *a, const char *flag)

@@ -77,6 +77,8 @@ static enum kith_exit register_one(struct kith_cli *c, const struct kith_args *a
 	kith_ask_init(&q);
 	got = kith_define_read(c, "register", a->operands[0], name, &port);
 	if (got == KITH_EXIT_YES)
+		got = kith_define_refuse_repeats(c, a);
+	if (got == KITH_EXIT_YES)
 		got = read_ports(c, a, &port);
 	if (got == KITH_EXIT_YES && port == 0 && !kith_args_has(a, "id"))
 		got = kith_import_refuse_path(c, name);
@@ -88,7 +90,6 @@ static enum kith_exit register_one(struct kith_cli *c, const struct kith_args *a
 		kith_buf_fini(&q.buf);
 	if (got == KITH_EXIT_YES && !c->json) {
 		say_registered(c, &r);
-		kith_define_warn(c, a);
 		kith_change_warn(c, &r);
 	}
 	return got;
