@@ -35,6 +35,8 @@ enum kith_file_result kith_enrol_prepare(struct kith_enrolment *e,
 					 const struct kith_idfile *offered, struct kith_report *r);
 /* Carries the plan out. The caller holds the member's lock unless in.is_running. */
 enum kith_file_result kith_enrol_commit(struct kith_enrolment *e, struct kith_report *r);
+/* Bars kithd from a copy's identity. A boot starts kithd even if the commit fails, so this goes first. */
+void kith_enrol_mark_copy(const struct kith_enrolment *e);
 void kith_enrol_close(struct kith_enrolment *e);
 /* Returns whether the host keeps an identity although the ticket would now call it `name`, after
  * its host name. It was then renamed, or is a copy that the machine's marks do not show. */

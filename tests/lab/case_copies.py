@@ -176,6 +176,29 @@ def marks(lab):
     check("kithd notices a copy without a ticket", "a copy of b" in done.stderr, done)
 
 
+def full_disk(lab):
+    """The copy is made before the first start, so only kith start can tell kithd what it is."""
+    ticket = found(lab)
+    script = """
+        mount -t tmpfs -o size=1m,mode=700 none "$0"; state=$0 ticket=$1 kith=$2 kithd=$3; shift 3
+        "$@" 1 lasting a "$kith" start --join-only "$ticket" --state "$state"
+        cat /dev/zero >"$state/filler" 2>/dev/null
+        "$@" 2 lasting b "$kith" start --join-only "$ticket" --state "$state"; echo "start $?"
+        "$@" 2 lasting b "$kithd" --check --state "$state"; echo "kithd $?"
+        rm "$state/filler"
+        "$@" 2 lasting b "$kith" start --join-only "$ticket" --state "$state"; echo "start $?"
+        "$@" 2 lasting b "$kithd" --check --state "$state"; echo "kithd $?"
+        """
+    state = Path(lab.directory.name, "small")
+    state.mkdir()
+    done = subprocess.run(["unshare", "--mount", "sh", "-c", script, state, ticket, KITH, KITHD, *ON_BOOT],
+                          text=True, capture_output=True, timeout=BOUND_S, check=False)
+    results = [line for line in done.stdout.splitlines() if line.startswith(("start ", "kithd "))]
+    check("kithd refuses a copy that had no room for an identity", results[:2] == ["start 70", "kithd 78"],
+          done)
+    check("with room, the copy gets one", results[2:] == ["start 0", "kithd 0"], done)
+
+
 def successors(lab):
     viewer, peer, first, second, third = lab.hosts
     ticket = found(lab)
@@ -198,4 +221,4 @@ def successors(lab):
 
 
 run(*(scene([story], hosts=5, cluster=False, families="4")
-      for story in (restore_and_clone, image, marks, successors)))
+      for story in (restore_and_clone, image, marks, full_disk, successors)))
