@@ -133,6 +133,28 @@ static void the_owner_is_down_and_all_others_restarted(void **state)
 	reconnect_and_check(c);
 }
 
+/* Every host keeps only the latest deletions, and an older one that it refuses is no loss. */
+static void old_deletions_fill_no_catalogue(void **state)
+{
+	struct cluster *c = story_joined(HOSTS, 8405);
+
+	(void)state;
+	delete_many(c);
+	for (int turn = 0; turn < 4; turn++) {
+		offer_many(c, 1000 + 4 * turn, 4, 80);
+		cluster_wait_equal_roots(c, 30 * S);
+		cluster_keep(c, STALE);
+		cluster_crash(c, STALE);
+		offer_many(c, 1000 + 4 * turn, 4, 0);
+		cluster_run(c, 3 * S);
+		cluster_restart(c, STALE);
+		cluster_run(c, 30 * S);
+		assert_true(cluster_have_equal_roots(c));
+		assert_int_equal(CLUSTER_TOTAL(c, drops.services_full), 0);
+	}
+	cluster_free(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -140,6 +162,7 @@ int main(void)
 		cmocka_unit_test(from_an_old_snapshot),
 		cmocka_unit_test(the_owner_died_at_once),
 		cmocka_unit_test(the_owner_is_down_and_all_others_restarted),
+		cmocka_unit_test(old_deletions_fill_no_catalogue),
 	};
 
 	return story_run(tests);
