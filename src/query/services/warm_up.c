@@ -4,7 +4,7 @@
 #include "directory/weights.h"
 #include "query/services/offers_in.h"
 
-enum { STEPS = 10 };
+enum { STEPS = 10, QUEUED_MAX = 10 /* the rate limit passes that many records in a second */ };
 
 static kith_us span_of(const struct kith_definition *offer)
 {
@@ -24,6 +24,27 @@ static bool is_serving(const struct kith_warmth *warmth, const struct kith_publi
 		p->verdict.health == KITH_SERVICE_CRITICAL);
 }
 
+/* Returns 0 outside a warm-up. */
+static uint8_t percent_at(const struct kith_warmth *warmth, kith_us step_us, kith_us now)
+{
+	if (!warmth->is_serving || step_us == 0 || now - warmth->since >= STEPS * step_us)
+		return 0;
+	const kith_us step = kith_us_elapsed(warmth->since, now) / step_us;
+
+	return step > 0 ? (uint8_t)(step * 100 / STEPS) : 1;
+}
+
+/* One step passes each second in any case, so that endless other changes stop no warm-up. */
+static bool may_step(struct kith_offers *o, kith_us now)
+{
+	if (now < o->sure_step_at && kith_node_services_queued(o->node, NULL) >= QUEUED_MAX) {
+		o->warm_up_at = kith_us_min(o->warm_up_at, o->sure_step_at);
+		return false;
+	}
+	o->sure_step_at = now + KITH_SECOND;
+	return true;
+}
+
 /* Every service has a start, so that a warm-up that is added later leaves a warm server alone. */
 bool kith_warm_up_follow(struct kith_offers *o, kith_us now, struct kith_definition *offer,
 			 const struct kith_published *p)
@@ -36,15 +57,38 @@ bool kith_warm_up_follow(struct kith_offers *o, kith_us now, struct kith_definit
 		*warmth = (struct kith_warmth){.since = now, .is_serving = !warmth->is_serving};
 		o->revision += step_us > 0;
 	}
-	warmth->percent = 0;
+	const uint8_t percent = percent_at(warmth, step_us, now);
+
 	warmth->has_steps = warmth->is_serving && step_us > 0;
-	if (warmth->is_serving && now - warmth->since < STEPS * step_us) {
+	if (warmth->has_steps && warmth->percent != 0 && warmth->percent != percent &&
+	    !may_step(o, now))
+		return false;
+	warmth->percent = percent;
+	if (warmth->percent != 0) {
 		const kith_us step = kith_us_elapsed(warmth->since, now) / step_us;
 
-		warmth->percent = step > 0 ? (uint8_t)(step * 100 / STEPS) : 1;
 		o->warm_up_at = kith_us_min(o->warm_up_at, warmth->since + (step + 1) * step_us);
 	}
 	return warmth->percent != before;
+}
+
+void kith_warm_up_tick(struct kith_offers *o, kith_us now)
+{
+	const uint32_t first = o->warm_up_turn;
+
+	if (now < o->warm_up_at)
+		return;
+	o->warm_up_at = KITH_NEVER;
+	for (uint32_t i = 0; i < o->count; i++) {
+		const uint32_t place = (first + i) % o->count;
+		struct kith_definition *offer = o->all[place];
+		const uint8_t before = offer->warmth.percent;
+
+		if (before != 0 && kith_offers_tell(o, now, offer) == KITH_ENOMEM)
+			kith_offers_review_by(o, now + KITH_SECOND);
+		if (offer->warmth.percent != before)
+			o->warm_up_turn = place + 1;
+	}
 }
 
 void kith_warm_up_write(const struct kith_offers *o, const struct kith_definition *offer,

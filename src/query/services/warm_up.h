@@ -20,6 +20,8 @@
  * must be composed again. */
 bool kith_warm_up_follow(struct kith_offers *o, kith_us now, struct kith_definition *offer,
 			 const struct kith_published *p);
+/* Publishes the steps that are due. While other records wait, the services take turns and skip steps. */
+void kith_warm_up_tick(struct kith_offers *o, kith_us now);
 /* Adds the start of the warm-up to the open entry of a service, for a restart within this boot. */
 void kith_warm_up_write(const struct kith_offers *o, const struct kith_definition *offer,
 			struct kith_writer *w);

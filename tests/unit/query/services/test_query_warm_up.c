@@ -145,6 +145,35 @@ static void an_external_service_cannot_warm_up(void **)
 	assert_int_not_equal(try_register(EXTERNAL "'warm_up_ms':0}"), KITH_EINVAL);
 }
 
+static unsigned count_at(unsigned percent)
+{
+	unsigned count = 0;
+
+	for (uint32_t i = 0; kith_offers_at(offers, i) != NULL; i++)
+		count += kith_offers_at(offers, i)->warmth.percent == percent;
+	return count;
+}
+
+static void steps_are_skipped_while_other_changes_wait(void **)
+{
+	must_register("{'name':'a','warm_up_ms':100000}");
+	must_register("{'name':'b','warm_up_ms':100000}");
+	must_register("{'name':'c','warm_up_ms':100000}");
+	kith_offers_tick(offers, now);
+	node->queued = 100;
+	for (unsigned step = 1; step <= 3; step++) { /* one at a time, and each has its turn */
+		const kith_us at = now + step * 10 * KITH_SECOND;
+
+		kith_offers_tick(offers, at);
+		assert_int_equal(count_at(10 * step), 1);
+		assert_int_equal(count_at(1), 3 - step);
+		assert_true(kith_offers_deadline(offers) <= at + KITH_SECOND);
+	}
+	node->queued = 0;
+	kith_offers_tick(offers, now + 100 * KITH_SECOND);
+	assert_int_equal(count_at(0), 3);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -157,6 +186,7 @@ int main(void)
 		TEST(a_check_that_a_long_stop_has_reset_is_no_failure),
 		TEST(a_bad_time_is_refused),
 		TEST(an_external_service_cannot_warm_up),
+		TEST(steps_are_skipped_while_other_changes_wait),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
