@@ -22,6 +22,16 @@ static void begin(struct kith_snapshot *s, bool is_whole)
 		kith_node_keep_all(s->node);
 }
 
+static bool has_running_peer(const struct kith_node *node)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
+		if (!m.self && (m.status == KITH_STATUS_ALIVE || m.status == KITH_STATUS_SUSPECT))
+			return true;
+	return false;
+}
+
 /* Passes the batch to the saver. If entries were lost, the next save rewrites the file. */
 static void end(struct kith_snapshot *s, bool is_lost)
 {
@@ -38,6 +48,7 @@ static void end(struct kith_snapshot *s, bool is_lost)
 	s->size = s->is_whole ? len : s->size + len;
 	s->live = s->is_whole ? len : s->live;
 	s->saved = kith_clock_now();
+	s->is_alone = !has_running_peer(s->node);
 	kith_saver_kept(s->saver, b, s->is_whole, ++s->ticket);
 }
 
@@ -88,6 +99,10 @@ void kith_snapshot_step(struct kith_snapshot *s)
 
 void kith_snapshot_changed(struct kith_snapshot *s)
 {
+	if (s->is_alone && has_running_peer(s->node)) {
+		s->is_alone = false;
+		s->due = 0;
+	}
 	s->due = kith_us_min(s->due, kith_us_max(s->saved + s->gap, kith_clock_now() + delay_us));
 }
 
@@ -165,6 +180,7 @@ uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 		continue;
 	/* Behind a newer entry, the expired ones would look recent to the next start. */
 	s->is_lost |= restored.has_expired;
+	s->is_alone = !has_running_peer(node);
 	s->size = log.len;
 	s->live = restored.live;
 	s->trust_digest = kith_node_trust_digest(node);

@@ -24,6 +24,7 @@ struct kith_snapshot {
 	kith_us saved, gap; /* the last write; the least time until the next */
 	struct kith_kept_batch batch; /* owned; the save in progress */
 	bool is_saving, is_whole;     /* a whole save replaces the file */
+	bool is_alone;		      /* the last save had no running peer */
 	uint64_t ticket;	      /* of the last save */
 	uint64_t trust_digest;	      /* when it was last compared */
 };
@@ -33,7 +34,8 @@ struct kith_snapshot {
 uint32_t kith_snapshot_restore(struct kith_snapshot *s, struct kith_node *node,
 			       struct kith_saver *saver, const struct kith_state *state,
 			       struct kith_report *r);
-/* Schedules a save: in a second, or up to a minute after the last one. */
+/* Schedules a save: in a second, or up to a minute after the last one. The first running peer is saved
+ * at once, because a host that believes it is alone confirms changes that have reached nobody. */
 void kith_snapshot_changed(struct kith_snapshot *s);
 /* Schedules a save at once if the node has a new revocation or delegation, because the member that
  * sent it may not return after a power cut. Call it after each input. */

@@ -233,6 +233,24 @@ def unready_member():
         fails("nor does a repeat", via.ask(*words), "isolated")
 
 
+def is_stopped(host):
+    return Path(f"/proc/{host.process.pid}/stat").read_text().rpartition(") ")[2][0] == "T"
+
+
+def crash_after_first_join():
+    """One thread writes all files, so two stored changes also show that an earlier snapshot is stored."""
+    clock, first = cluster()
+    revoke = ("revoke", "--ticket", first.ask("ticket")["ticket"])
+    peer = join(clock, first, "b", "admit", "b")
+    first.kith("register", "web:80")
+    first.kith("register", "api:81")
+    first.stop()
+    peer.stop()
+    first.start(options=("-o", "timing.probe-interval=30s"))
+    fails("a crash forgets no first peer", first.ask(*revoke), "isolated")
+    fails("so no undrain is confirmed without it", first.ask("undrain", "--wait", "--for", "0s"), "isolated")
+
+
 def silent_members():
     """The member list says nothing about a cut: after a start, at first, or with only one peer."""
     clock, first = cluster()
@@ -241,9 +259,12 @@ def silent_members():
     first.kith("register", "web:80")
     first.stop(signal.SIGTERM)
     peer.process.send_signal(signal.SIGSTOP)
+    until(lambda: is_stopped(peer))
     first.start(options=("-o", "timing.probe-interval=30s"))
-    fails("a kithd that no member answers confirms no revocation", first.ask(*revoke), "isolated")
-    fails("nor that its services are in use", first.ask("undrain", "--wait", "--for", "0s"), "isolated")
+    revoked, undrained = first.ask(*revoke), first.ask("undrain", "--wait", "--for", "0s")
+    assert is_stopped(peer), "another process has resumed the peer, so its silence cannot be tested"
+    fails("a kithd that no member answers confirms no revocation", revoked, "isolated")
+    fails("nor that its services are in use", undrained, "isolated")
     check("although it has not declared the member failed",
           first.member("b")["state"] in ("alive", "suspect"))
     peer.process.send_signal(signal.SIGCONT)
@@ -395,4 +416,4 @@ def unconfirmed_leave():
 run(torn_log, long_log, unreadable_log, concurrent_renewals, overruled_renewal, retired_signer,
     other_signers, full_disk, forgotten_pool_host, wrong_id, short_lived_heir, unconfirmed_leave,
     unready_member, silent_members, answering_members, unheard_members, lost_revocation_in_pool,
-    inherited_ticket, deferred_start, expelled_together, power_cut_of_all)
+    inherited_ticket, deferred_start, expelled_together, power_cut_of_all, crash_after_first_join)
