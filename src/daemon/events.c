@@ -43,6 +43,46 @@ static bool is_zero(const struct kith_mid *mid)
 	return true;
 }
 
+static bool has_family(const struct kith_node *node, uint8_t family)
+{
+	struct kith_member self;
+
+	kith_node_self(node, &self);
+	for (uint8_t i = 0; i < self.addr_count; i++)
+		if (self.addrs[i].family == family)
+			return true;
+	return false;
+}
+
+static bool is_in_contact(const struct kith_node *node)
+{
+	struct kith_member m;
+
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
+		if (!m.self && m.status == KITH_STATUS_ALIVE && m.heard != KITH_NEVER)
+			return true;
+	return false;
+}
+
+/* A silent seed is no fault if the join works without it, or still may. */
+static bool is_seed_needless(const struct kith_node *node, const struct kith_event *e)
+{
+	bool is_first_try = false, has_untried = false, has_own_family = false;
+	struct kith_seed s;
+
+	if (e->result != KITH_SEED_TIMEOUT && e->result != KITH_SEED_REFUSED)
+		return false;
+	for (uint32_t cursor = 0; kith_node_seeds(node, &cursor, &s);) {
+		if (s.tried ? s.result == KITH_SEED_JOINED : s.attempts > 0)
+			return true;
+		is_first_try |= kith_addr_eq(&s.addr, &e->addr) && s.attempts <= 1;
+		has_untried |= !s.tried;
+		has_own_family |= has_family(node, s.addr.family);
+	}
+	return (is_first_try && has_untried) || is_in_contact(node) ||
+	       (has_own_family && !has_family(node, e->addr.family));
+}
+
 static void log_seed(const struct kith_daemon *d, const struct kith_event *e)
 {
 	const struct kith_host *h = &d->host;
@@ -52,10 +92,12 @@ static void log_seed(const struct kith_daemon *d, const struct kith_event *e)
 
 	if (e->result == KITH_SEED_JOINED)
 		kith_log(h->log, SEED_JOINED, kith_f_addr("seed", &e->addr));
+	else if (is_seed_needless(h->node, e))
+		return;
 	else if (error != NULL)
 		kith_log(h->log, SEED_FAILED, kith_f_addr("seed", &e->addr), kith_f_text("why", error),
 			 kith_f_text("cure", "check this host's network"));
-	else if (e->result != KITH_SEED_SELF)
+	else if (e->result != KITH_SEED_SELF && e->result != KITH_SEED_BUSY)
 		kith_log(h->log, SEED_FAILED, kith_f_addr("seed", &e->addr),
 			 kith_f_text("why", seed_results[e->result].text),
 			 kith_f_text(*cure != '\0' ? "cure" : NULL, cure));

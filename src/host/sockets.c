@@ -272,7 +272,7 @@ const char *kith_listen_cure(int error)
 	if (error == EADDRNOTAVAIL)
 		return "; this host has no such address (ip addr)";
 	if (error == EACCES || error == EPERM)
-		return "; ports below 1024 need privileges: use a higher one";
+		return "; a port below 1024 needs the capability CAP_NET_BIND_SERVICE";
 	return "";
 }
 

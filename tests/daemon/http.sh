@@ -59,6 +59,7 @@ check "and on the unix socket" says '"name":"web-1"' 200 on_socket /status
 check "the socket is the group's" test "$(stat -c %a "$tmp/web-1.sock.http")" = 660
 web='{"name":"web","port":8080,"tags":["a","b"]}'
 check "a change over TCP needs the token" says not_allowed 403 get /services/web -X PUT -d "$web"
+check "or the setting for local clients" says http.local-changes 403 get /services/web -X PUT -d "$web"
 check "and is made with it" says '"change":"added"' 200 get /services/web -X PUT -d "$web" \
 	-H 'Authorization: Bearer tell-nobody'
 check "the socket needs none" says '"change":"none"' 200 on_socket /services/web -X PUT -d "$web"

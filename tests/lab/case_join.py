@@ -3,7 +3,7 @@
 """How daemons find each other: by which seeds, and over which family of addresses."""
 
 from datacenter import start
-from lab import check, run, scene, wait_for
+from lab import KITHD, check, run, scene, wait_for
 
 
 def dead_seeds(lab):
@@ -14,6 +14,34 @@ def dead_seeds(lab):
     lab.wait_all(60, "they join though two of three seeds are dead")
     wait_for(lambda: [seed["result"] == "joined" for seed in lab.hosts[1].kith("status")["seeds"]]
              == [False, False, True], 60, "kith status tells which one answered")
+    check("a join that works warns of no seed", "seed.failed" not in lab.hosts[1].log_tail(1000),
+          lab.hosts[1].log_tail())
+
+
+def seeds_of_both_families(lab):
+    """The hosts have only IPv4, and the seed's name would give both of these addresses."""
+    first, second, orphan = lab.hosts
+    lab.admit(lab.hosts, ["[fd77::1]:5484", first.seed()])
+    start(first)
+    lab.start([first, second])
+    lab.wait_all(60, "they join by IPv4")
+    check("neither warns of the IPv6 address",
+          not any("seed.failed" in host.log_tail(1000) for host in (first, second)), second.log_tail())
+    first.kill()
+    second.kill()
+    orphan.start()
+    wait_for(lambda: "seed.failed" in orphan.log_tail(), 60, "a join that fails still warns")
+    check("of the address that this host can use", "fd77" not in orphan.log_tail(), orphan.log_tail())
+
+
+def low_ports(lab):
+    host = lab.hosts[0]
+    lab.admit([host])
+    for setting, cure in ("dns", "kithd.socket"), ("network", "CAP_NET_BIND_SERVICE"):
+        said = host.run("sh", "-c", '"$@" 2>&1; true', "sh", "setpriv", "--bounding-set=-net_bind_service",
+                        KITHD, "--state", host.state, "--socket", host.socket,
+                        f"-o{setting}.listen=127.0.0.1:53")
+        check(f"the cure for a low port in {setting}.listen is {cure}", cure in said, said)
 
 
 def crash(lab):
@@ -29,6 +57,8 @@ def addresses(lab):
 
 
 run(scene([dead_seeds], hosts=4, cluster=False),
+    scene([seeds_of_both_families], hosts=3, families="4", cluster=False),
+    scene([low_ports], hosts=1, cluster=False),
     scene([addresses], hosts=3, families="46"),
     scene([crash], hosts=3, families="6"),
     scene([crash], hosts=3, families="4"))

@@ -37,12 +37,15 @@ static int blame(const struct kith_conf *c, enum kith_option_id id, size_t i, co
 		 int error, struct kith_report *r)
 {
 	char text[KITH_ADDR_TEXT_MAX];
-	const char *cure = kith_listen_cure(error);
+	const bool is_denied = error == EACCES || error == EPERM;
+	const char *cure = is_denied && id != KITH_OPTION_NETWORK_LISTEN
+				   ? "; let kithd.socket open a port below 1024, as kith-install(7) shows"
+				   : kith_listen_cure(error);
 
 	kith_addr_print(a, text, sizeof text);
 	kith_conf_blame(c, id, i, r, "cannot listen on %s: %s%s", text,
 			strerror(error), cure);
-	return error == EACCES || error == EPERM ? 77 : 71;
+	return is_denied ? 77 : 71;
 }
 
 /* A container bridge often appears after kithd has started. Any other absent address is a mistake. */
