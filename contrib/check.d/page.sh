@@ -6,8 +6,10 @@
 . "${top_srcdir:?}/tests/daemon/lib.sh"
 : "${tmp:?}" "${top_builddir:?}"
 
-if ! command -v chromium >/dev/null; then
-	skip "the status page" "chromium is missing (Debian: chromium)"
+program=chromium
+[ "${KITH_BROWSER:-}" != firefox ] || program=firefox-esr
+if ! command -v $program >/dev/null; then
+	skip "the status page" "$program is missing (Debian: $program)"
 	done_testing
 	exit
 fi

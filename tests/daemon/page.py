@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The status page in Chromium, without a window: page.py URL PID-OF-ITS-KITHD PID-OF-WEB-3 URL-OF-BIG DIR.
+"""The status page in a browser: page.py URL PID-OF-ITS-KITHD PID-OF-WEB-3 URL-OF-BIG DIR.
 
 Of the cluster web-1, web-2 and web-3, whose page is web-1's. contrib/check.d/page.sh makes it,
 with its sockets in DIR.
@@ -12,32 +12,32 @@ import signal
 import subprocess
 import sys
 
+import page_instances
 import page_operations
 import page_scenes
 import page_sites
 from harness import check
-from page_browser import Browser
 from shifted import run
 
 
 def visit_big(browser, url):
-    browser.call("Emulation.clearDeviceMetricsOverride")
-    browser.call("Page.navigate", url=url)
+    browser.resize(800)
+    browser.open(url)
     browser.shows("it counts all instances", "by('summary').innerText.includes('10,501 of 10,502 instances')")
     browser.shows("the worst service is first", r"/^zoo\s+501 of 502/.test(by('services').innerText)")
     browser.shows("its one lost instance is found",
-                  r"/^zoo: 1 of 502 instances out\s+big: critical/.test(by('lost').innerText)")
+                  r"/^zoo: 1 of 502 instances out\s+zoo-999 on big: critical/.test(by('lost').innerText)")
     browser.shows("a cut list says so", "by('found').innerText.includes('1,000 services (1 more')")
     browser.shows("and so do the members and the map",
                   "['count', 'caption'].every(id => by(id).innerText.includes('500 members (101 more'))")
     browser.look("document.querySelector('#services summary').click()")
     browser.shows("an opened service begins with its worst instance",
-                  r"/500 instances \(2 more not shown\)\s+big \S+:999 critical/.test(by('services').innerText)")
+                  r"/500 instances \(2 more not shown\)\s+zoo-999 on big \S+:999 critical/.test(by('services').innerText)")
     browser.look("by('search').focus()")
-    browser.call("Input.insertText", text="S999")
+    browser.insert("S999")
     browser.shows("the search finds any service", r"/^s999\s+10 of 10\s*$/.test(by('services').innerText)")
     browser.shows("a change shows its result",
-                  r"/zoo on big \w+: (passing|critical)/.test(by('changes').innerText)")
+                  r"/zoo\/zoo-\d+ on big \w+: (passing|critical)/.test(by('changes').innerText)")
     hosts = [{"x": x, "y": 0, "m": {"id": x, "zone": zone}} for x, zone in ((100, "a"), (150, "b"), (330, "c"))]
     check("no zone's name covers a host", browser.look(
         f"drawZones({hosts}); [...by('names').children].map(t => new DOMMatrix(t.style.transform))"
@@ -110,15 +110,15 @@ def scale_down(browser, directory):
 
 
 def tell(url, own_pid, other_pid, big_url, directory):
-    browser = Browser()
+    browser = page_scenes.BROWSER(runs_scripts=False)
     verdict = "document.getElementById('verdict').innerText"
     rows = "document.querySelectorAll('#members tr')"
 
-    browser.call("Emulation.setScriptExecutionDisabled", value=True)
-    browser.call("Page.navigate", url=url)
+    browser.open(url)
     browser.shows("without scripts the members are a table", f"{rows}.length === 3")
-    browser.call("Emulation.setScriptExecutionDisabled", value=False)
-    browser.call("Page.navigate", url=url)
+    browser.close()
+    browser = page_scenes.BROWSER()
+    browser.open(url)
     browser.shows("it begins with the verdict", f"{verdict}.trim() === 'web-1 in test is healthy'")
     browser.look("document.getElementById('survey').click()")
     browser.shows("it asks all members on request",
@@ -139,9 +139,7 @@ def tell(url, own_pid, other_pid, big_url, directory):
     browser.shows("without one all are back", f"{rows}.length === 3")
 
     browser.look("[...document.querySelectorAll('#members button')].find(b => b.innerText === 'web-2').focus()")
-    for kind in ("keyDown", "keyUp"):
-        browser.call("Input.dispatchKeyEvent", type=kind, key="Enter", code="Enter", text="\r",
-                     windowsVirtualKeyCode=13)
+    browser.press("Enter")
     browser.shows("the keyboard chooses a member", "document.getElementById('name').innerText === 'web-2'")
 
     browser.shows("lines tell how the last minutes went",
@@ -150,7 +148,7 @@ def tell(url, own_pid, other_pid, big_url, directory):
     browser.shows("and begin anew where kithd counts less than before",
                   "samples.every(s => s.sums.every(([what]) => what < 1e15))")
 
-    browser.call("Emulation.setDeviceMetricsOverride", width=360, height=700, deviceScaleFactor=1, mobile=True)
+    browser.resize(360)
     browser.shows("it fits on a phone", "document.documentElement.scrollWidth <= 360")
 
     os.kill(other_pid, signal.SIGKILL)
@@ -158,7 +156,7 @@ def tell(url, own_pid, other_pid, big_url, directory):
                   f"by('summary').innerText.includes('degraded') && {rows}[0].innerText.includes('failed')")
     browser.shows("and so is its instance", "by('lost').innerText.includes('web-3: failed')")
     scale_down(browser, directory)
-    check("nothing was asked of others", all(u.startswith((url, "about:")) for u in browser.asked()),
+    check("nothing was asked of others", all(u.startswith((url, "about:", "data:")) for u in browser.asked()),
           browser.asked())
     check("the console is empty", not browser.complaints(), browser.complaints())
 
@@ -167,11 +165,11 @@ def tell(url, own_pid, other_pid, big_url, directory):
     os.kill(own_pid, signal.SIGCONT)
     browser.shows("until it does", "by('stale').offsetHeight === 0")
     visit_big(browser, big_url)
-    browser.call("Page.navigate", url="about:blank")
+    browser.open("about:blank")
     page_sites.visit_all(browser, check)
     browser.close()
 
 
 tell(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4], sys.argv[5])
 del sys.argv[1:]  # they would select scenes
-run(*page_scenes.SCENES, *page_operations.SCENES)
+run(*page_scenes.SCENES, *page_operations.SCENES, *page_instances.SCENES)

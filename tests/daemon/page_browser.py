@@ -1,12 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Chromium without a window, for the tests of the status page."""
-
-import itertools
-import json
-import os
-import shutil
-import subprocess
-import tempfile
+"""What the tests of the status page do with any browser."""
 
 from harness import becomes_true, check
 
@@ -14,85 +7,14 @@ BOUND_S = 60  # for a state to come; a loaded machine gets the time it needs
 
 
 class Browser:
-    """Speaks Chromium's DevTools protocol over the pipes 3 and 4: JSON, each message ended by NUL."""
-
-    def __init__(self):
-        program = shutil.which("chromium") or shutil.which("chromium-browser")
-        sandbox = ["--no-sandbox"] if os.geteuid() == 0 else []  # root cannot use it
-        self.directory = tempfile.mkdtemp(prefix="kith-chromium.")
-        from_us, to_it = os.pipe()
-        from_it, to_us = os.pipe()
-        self.process = subprocess.Popen(
-            ["sh", "-c", f'exec "$@" 3<&{from_us} 4>&{to_us}', "-", program, "--headless",
-             "--remote-debugging-pipe", "--disable-gpu", *sandbox, "--disable-background-networking",
-             "--disable-component-update", "--disable-sync", "--disable-quic", "--no-first-run",
-             "--no-proxy-server",
-             "--host-resolver-rules=MAP news.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, "
-             "EXCLUDE 127.*",
-             f"--user-data-dir={self.directory}", "about:blank"],
-            pass_fds=(from_us, to_us), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL)
-        os.close(from_us)
-        os.close(to_us)
-        self.to, self.answers = to_it, os.fdopen(from_it, "rb")
-        self.ids, self.events, self.session = itertools.count(1), [], {}
-        pages = [t for t in self.call("Target.getTargets")["targetInfos"] if t["type"] == "page"]
-        attached = self.call("Target.attachToTarget", targetId=pages[0]["targetId"], flatten=True)
-        self.session = {"sessionId": attached["sessionId"]}
-        for domain in ("Page", "Runtime", "Log", "Network"):
-            self.call(domain + ".enable")
-
-    def _message(self):
-        text = bytearray()
-        while (byte := self.answers.read(1)) != b"\0":
-            if not byte:
-                raise EOFError("Chromium ended")
-            text += byte
-        return json.loads(text)
-
-    def call(self, method, **params):
-        number = next(self.ids)
-        os.write(self.to, json.dumps({"id": number, "method": method, "params": params,
-                                      **self.session}).encode() + b"\0")
-        while (answer := self._message()).get("id") != number:
-            self.events.append(answer)
-        if "error" in answer:
-            raise RuntimeError(answer["error"])
-        return answer["result"]
-
-    def look(self, script):
-        """Returns the value of a JavaScript expression."""
-        return self.call("Runtime.evaluate", expression=script, returnByValue=True,
-                         awaitPromise=True)["result"].get("value")
+    """A subclass adds open, look, resize, insert, press, complaints, asked and close."""
 
     def shows(self, claim, script):
         """Claims that the expression comes to be true."""
         holds = becomes_true(lambda: self.look(script), BOUND_S, gap_s=0.1) is not None
         check(claim, holds, "" if holds else self.look("document.body.innerText"))
 
-    def resize(self, width, height=700):
-        self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1,
-                  mobile=width < 500)
-
     def type(self, field, text):
         """Replaces the text of an input field."""
         self.look(f"by('{field}').focus(); by('{field}').select(); document.execCommand('delete')")
-        self.call("Input.insertText", text=text)
-
-    def complaints(self):
-        """Returns exceptions and console messages, except the refusal of a wrong filter."""
-        kinds = "Log.entryAdded", "Runtime.exceptionThrown", "Runtime.consoleAPICalled"
-        return [e["params"] for e in self.events
-                if e.get("method") in kinds
-                and "status of 400" not in e["params"].get("entry", {}).get("text", "")]
-
-    def asked(self):
-        return {e["params"]["request"]["url"] for e in self.events
-                if e.get("method") == "Network.requestWillBeSent"}
-
-    def close(self):
-        self.call("Browser.close")
-        self.process.wait(BOUND_S)
-        os.close(self.to)
-        self.answers.close()
-        shutil.rmtree(self.directory, ignore_errors=True)
+        self.insert(text)

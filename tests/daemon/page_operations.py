@@ -74,7 +74,7 @@ def drain_and_crash(site, browser):
     planned.kith("drain")
     browser.shows("a drain is no loss",
                   "by('summary').innerText.includes('2 of 8 instances') && by('lost').innerText === '' && "
-                  "by('verdict').innerText.includes('is healthy')")
+                  "by('summary').innerText.includes('is healthy')")
     idle.stop()
     browser.shows("the crash of a host without services leads",
                   rf"/^\s*first in prod is degraded[^]*idle: [^]*planned is drained/.test({HEADER})")

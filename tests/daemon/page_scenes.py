@@ -7,11 +7,14 @@ It also runs alone, with the names of scenes as arguments.
 import contextlib
 import functools
 import json
+import os
 import signal
 
-from page_browser import Browser
+from page_chromium import Chromium
+from page_firefox import Firefox
 from shifted import Clock, Host, check, found, run, until
 
+BROWSER = {"chromium": Chromium, "firefox": Firefox}[os.environ.get("KITH_BROWSER", "chromium")]
 FAST = ("-o", "timing.profile=local", "-o", "timing.restart-grace=1s")
 SCROLL_DOWN = "document.querySelector('footer').scrollIntoView()"
 HELPERS = """
@@ -40,7 +43,7 @@ class Site:
         self.first.start(*seeds, options=(*FAST, "-o", "http.listen=" + self.http))
 
     def open(self, address):
-        self.browser.call("Page.navigate", url=f"http://{address}/")
+        self.browser.open(f"http://{address}/")
         until(lambda: self.browser.look(f"location.host === '{address}' && by('summary').innerText"))
         self.browser.look(HELPERS)
 
@@ -59,7 +62,7 @@ class Site:
 def scene(function):
     @functools.wraps(function)
     def with_site():
-        with contextlib.closing(Browser()) as browser:
+        with contextlib.closing(BROWSER()) as browser:
             function(Site(browser), browser)
     return with_site
 

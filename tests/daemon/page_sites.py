@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The part of page.py in which Chromium has tunnels to kithd, and shows a page of another site."""
+"""The part of page.py in which the browser has tunnels to kithd, and shows a page of another site."""
 
 import contextlib
 import select
@@ -34,7 +34,7 @@ def tunnel(daemon, listener, is_proxy=False):
 def visit_site(browser, check, daemon, listener, is_proxy):
     port = tunnel(daemon, listener, is_proxy)
     way = f"{'a proxy' if is_proxy else 'a tunnel'} to {listener}"
-    browser.call("Page.navigate", url=f"http://news.example:{port}/site")
+    browser.open(f"http://news.example:{port}/site")
     browser.shows(f"another site reaches {way}",
                   f"location.port == {port} && document.body.innerText == 'news'")
     sent = [browser.look(f"fetch('{origin}{DRAIN}', {{method: 'POST', mode: 'no-cors', "
@@ -50,14 +50,14 @@ def visit_site(browser, check, daemon, listener, is_proxy):
 def visit_page(browser, check, daemon, listener):
     port = tunnel(daemon, listener)
     browser.events.clear()
-    browser.call("Page.navigate", url=f"http://localhost:{port}/")
+    browser.open(f"http://localhost:{port}/")
     browser.shows(f"the page works through {listener}",
                   f"location.port == {port} && samples.length > 0 && "
                   "by('services').innerText.includes('db')")
     check("none of its requests is refused", not browser.complaints(), browser.complaints())
     check("it offers no button that is refused",
           browser.look("fetch('kith/v1/fleet').then(r => r.ok)"))
-    browser.call("Page.navigate", url="about:blank")
+    browser.open("about:blank")
 
 
 def visit_all(browser, check):

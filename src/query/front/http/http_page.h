@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * query/front/http/http_page.h: the status page at "/": the three files of query/front/http/page/,
+ * query/front/http/http_page.h: the status page at "/": the files of query/front/http/page/,
  * which are compiled in.
  *
  *	page.html --the members as a table, for browsers without scripts--> the answer

@@ -78,7 +78,7 @@ static void nothing_comes_from_elsewhere(void **state)
 		assert_string_equal(http_header(&w, "X-Content-Type-Options"), "nosniff");
 		size += strlen(w.text);
 	}
-	assert_in_range(size, 1, 38 << 10);
+	assert_in_range(size, 1, 46 << 10);
 }
 
 static void the_map_is_told_where_members_lie(void **state)
