@@ -5,7 +5,7 @@
 import os
 import sys
 
-from lab import check, run, say, scene, until
+from lab import KITH, check, run, say, scene, until
 
 QUERIES = 100000  # the standard deviation of 5 % is then 0.07
 # Prints the percentage of the first addresses that are the argument's.
@@ -21,6 +21,30 @@ print(100 * firsts.count(wanted) / len(firsts))
 """
 
 
+# Answers each connection to one of the ports with that port's number.
+SERVE = """
+import select, socket, sys
+servers = [socket.create_server(("", int(port))) for port in sys.argv[1:]]
+while True:
+    for server in select.select(servers, [], [])[0]:
+        with server.accept()[0] as client:
+            client.send(b"%d" % server.getsockname()[1])
+"""
+# Prints the percentage of the proxy's clients that reach port 9000, and the number of ports reached.
+CALL = """
+import socket, sys
+def call():
+    with socket.create_connection(("127.0.0.1", 7000), 30) as s:
+        return s.recv(9)
+ports = [call() for _ in range(int(sys.argv[1]))]
+print(100 * ports.count(b"9000") / len(ports), len(set(ports)))
+"""
+
+
+def call_proxy(host, count):
+    return [float(word) for word in host.run(sys.executable, "-c", CALL, str(count)).split()]
+
+
 def percent_by_srv(host, port):
     records = [r["data"].split() for r in host.kith("dns", "web.service", "SRV")["answers"]]
     total = sum(int(r[1]) for r in records)
@@ -34,6 +58,11 @@ def await_share(reader, count, port, percent):
 
 def a_share_holds(lab):
     canary, second, stable, reader = lab.hosts
+    canary.spawn(sys.executable, "-c", SERVE, "9000")
+    stable.spawn(sys.executable, "-c", SERVE, *(str(8000 + n) for n in range(1, 21)))
+    reader.spawn(KITH, "-q", "--socket", reader.socket, "proxy", "7000=web")
+    until(lambda: all(f":{port} " in host.run("ss", "-ltn")
+                      for host, port in ((canary, 9000), (stable, 8020), (reader, 7000))))
     assert canary.kith("register", "web:9000", "--share", "5%")["ok"]
     for count in range(1, 21):
         assert stable.kith("register", f"web:{8000 + count}", "--id", f"web-{count}")["ok"]
@@ -42,6 +71,10 @@ def a_share_holds(lab):
             drawn = float(reader.run(sys.executable, "-c", DRAW, canary.address()))
             say(f"beside {count}: {percent_by_srv(reader, 9000):.2f} % by SRV, {drawn:.2f} % by address")
             check(f"DNS gives the canary 5 % beside {count} others", abs(drawn - 5) <= 0.5, drawn)
+            until(lambda: call_proxy(reader, 100)[1] == count + 1)
+            carried, _ = call_proxy(reader, 2000)
+            say(f"beside {count}: {carried:.2f} % through the proxy")
+            check("and so does the proxy", abs(carried - 5) <= 0.5, carried)
     assert second.kith("register", "web:9001", "--share", "20%")["ok"]
     await_share(reader, 22, 9001, 20)
     await_share(reader, 22, 9000, 5)

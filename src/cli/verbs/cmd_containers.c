@@ -52,5 +52,6 @@ const struct kith_verb kith_verb_containers = {
 		"kith-containers(7) lists the labels.",
 	.flags = flags,
 	.via = kith_via_refused,
+	.asks_own_kithd = true,
 	.run = kith_cmd_containers,
 };

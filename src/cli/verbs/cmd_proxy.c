@@ -62,5 +62,6 @@ const struct kith_verb kith_verb_proxy = {
 	.flags = flags,
 	.operands_max = -1,
 	.via = kith_via_refused,
+	.asks_own_kithd = true,
 	.run = kith_cmd_proxy,
 };

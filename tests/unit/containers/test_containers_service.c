@@ -156,6 +156,9 @@ static void values_are_typed_and_may_have_variants(void **)
 	       PUBLISHED, "");
 	assert_has(text, "{'name':'web','id':'c','port':8080,'tags':['a','b,c'],");
 	assert_has(text, "'Ver':'1=2'},'weight':7,'warm_up_ms':60000,'fail_open':true");
+	derive(WEB ",'kith.share':'5%'", PUBLISHED, "");
+	assert_has(text, "'share':'5%'");
+	assert_fault(WEB ",'kith.check.udp':'192.0.2.1:53'", PUBLISHED, "kith.check.udp");
 	assert_fault(WEB ",'kith.weight':'heavy'", PUBLISHED,
 		     "is 'heavy'; use a number from 0 to 65535");
 	assert_fault(WEB ",'kith.warm-up':'10'", PUBLISHED, "use a duration");
