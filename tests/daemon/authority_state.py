@@ -248,7 +248,7 @@ def crash_after_first_join():
     peer.stop()
     first.start(options=("-o", "timing.probe-interval=30s"))
     fails("a crash forgets no first peer", first.ask(*revoke), "isolated")
-    fails("so no undrain is confirmed without it", first.ask("undrain", "--wait", "--for", "0s"), "isolated")
+    fails("so it confirms no undrain", first.ask("undrain", "--wait", "--for", "0s"), "isolated")
 
 
 def silent_members():

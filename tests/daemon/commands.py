@@ -10,7 +10,7 @@ from interop import Daemon, until
 
 
 def tags(count):
-    return [f"traefik.http.routers.site{n}.rule=Host(`customer-{n}.shop.example.com`)" for n in range(count)]
+    return [f"traefik.http.routers.site{n}.rule=Host(`buyer-{n}.shop.example.com`)" for n in range(count)]
 
 
 def no_cell_is_cut(d):
@@ -36,7 +36,7 @@ def an_instance_without_a_port_shows_its_id(d):
     for n in range(3):
         d.kith("register", "worker", "--id", f"w{n}", "--check-ttl", "1h", "--check-initial", "passing")
     d.kith("check", "service:w1", "fail")
-    until(lambda: re.findall(r"^critical .* id (w.)", d.kith("services", "worker", "--all"), re.M) == ["w1"])
+    until(lambda: re.findall(r"(?m)^critical .* id (w.)", d.kith("services", "worker", "--all")) == ["w1"])
     assert " id " not in d.kith("--plain", "services", "worker", "--all")
 
 

@@ -1,17 +1,21 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""The Python program of kith-view(3), as the page prints it, gives each key the owner that kithd picks."""
+"""The Python program of kith-view(3), as the page prints it, gives each key the owner that kithd picks.
+
+The script for nginx in kith-dns(7) also uses the effective weight.
+"""
 
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
 import urllib.request
 from pathlib import Path
 
-from harness import Process, becomes_true, skip_all
+from harness import Process, becomes_true, skip, skip_all
 from shifted import BUILD, PATIENCE_S, Clock, Host, check, found, run, until
 
 PAGE = (Path(__file__).resolve().parents[2] / "man/kith-view.3").read_text()
@@ -19,6 +23,23 @@ RECIPE = re.search(r"^\.Ss The hash\n.*?^\.Bd -literal.*?\n(.*?)^\.Ed", PAGE, re
 KEYS = [f"k\u00e9y{i}" for i in range(60)]
 os.environ["no_proxy"] = "*"
 os.umask(0o077)
+
+
+def nginx_weights():
+    if not shutil.which("jq"):
+        skip("the script for nginx follows a warm-up", "jq is missing (Debian: jq)")
+        return
+    page = (Path(__file__).resolve().parents[2] / "man/kith-dns.7").read_text()
+    program = re.search(r"^jq -r '(.*?)' >web.new", page, re.M | re.S)[1].replace("\\e", "\\")
+    a = found(Clock("all"), "a")
+    a.start()
+    a.kith("register", "web:1", "--id", "warm")
+    a.kith("register", "web:2", "--id", "cold", "--warm-up", "1h")
+    a.kith("wait", "service web==2")
+    servers = subprocess.check_output(["jq", "-r", program], input=json.dumps(a.ask("services", "web")),
+                                      text=True)
+    check("the script for nginx follows a warm-up",
+          dict(re.findall(r":(\d+) weight=(\d+)", servers)) == {"1": "100", "2": "1"}, servers)
 
 
 def recipe():
@@ -101,4 +122,4 @@ def recipe():
 
 if "no HTTP" in subprocess.check_output([BUILD / "kithd", "-VV"], text=True):
     skip_all("by design: this kithd is built without HTTP")
-run(recipe)
+run(recipe, nginx_weights)
