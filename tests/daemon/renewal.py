@@ -190,6 +190,24 @@ def clock_step():
     check("a clock that jumps ahead and back never empties an answer", answers <= {1, "not_ready"}, answers)
 
 
+def step_is_no_reboot():
+    clock, wrong = Clock("all"), Clock("wrong")
+    first = found(clock, "a")
+    second, epoch = admitted(first, wrong, "b"), Path("b/epoch")
+    first.start()
+    second.start(first)
+    until(lambda: first.sees(second))
+    started_s = epoch.stat().st_mtime
+    wrong.set(0.75)
+    until(lambda: epoch.stat().st_mtime > started_s + 0.7 * 86400)
+    second.stop(signal.SIGKILL)
+    until(lambda: not first.sees(second))
+    second.start(first)
+    until(lambda: "returned" in first.ask("why", "b"))
+    returned = first.ask("why", "b")["returned"]
+    check("a restart after a step of the clock is no reboot", returned["cause"] == "restarted", returned)
+
+
 def restart_after_step():
     """The restart comes before the host has lost a member."""
     clock, wrong = Clock("all"), Clock("wrong")
@@ -228,5 +246,5 @@ def first_host_after_step():
         check(f"the first host is not ready after its {start} restart", not sync["ready"], sync)
 
 
-run(restart_after_step, first_host_after_step, renewer, storing, expired, expired_embedded, clock_step,
-    embedded_clock_step)
+run(step_is_no_reboot, restart_after_step, first_host_after_step, renewer, storing, expired,
+    expired_embedded, clock_step, embedded_clock_step)
