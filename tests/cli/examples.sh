@@ -52,7 +52,9 @@ check "and is healthy" until_true ask db-1 status
 for verb in status members why history ping tag event renew ticket; do
 	example $verb
 done
-example register "--check-http http://$(addr db-1)/health"
+line=$(example_of register | sed "s|http://127.0.0.1:8080|http://$(addr db-1)|") # this test's port
+echo register >>tried
+check "$line" sh -c "$line"
 kith -q register web:8080 --tag v2 # nothing serves that URL
 kith -q register backup --check-ttl 1h
 if [ -n "$has_dns" ]; then

@@ -20,7 +20,7 @@ check "this host" says "web-1 zone a  10.0.0.5:5484  [fd00::5]:5484  up 3d04h  s
 check "synchronisation" says "4.1s ago, last answer 0.4s ago, view 9f3ca1d0"
 check "the certificate" says "certificate expires in 211d"
 check "each problem has its next command" \
-	grep -qE '^  ! db-3: the member failed \([0-9dhms]+ ago\) \[member_failed\]  +kith why db-3$' "$tmp/out"
+	grep -qE '^  ! db-3: the member failed \([0-9dhms]+ ago\) \[member_failed\]  +kith why --socket .* db-3$' "$tmp/out"
 check "a problem of no member, without a hint" grep -qx '  ! the clock is wrong \[clock\]' "$tmp/out"
 check "no words" silent err
 check "no colour in a file" sh -c "! grep -q '$(printf '\033')' '$tmp/out'"

@@ -6,7 +6,7 @@ import re
 import tempfile
 
 from harness import finish, run_cases
-from interop import Daemon, until
+from interop import BUILD, Daemon, until
 
 
 def tags(count):
@@ -59,6 +59,10 @@ def a_second_value_is_refused(d):
         for command in ["register", "twice", *words], ["run", "-S", "twice", *words, "touch", "ran"]:
             assert f"{flag} has two values" in d.kith(*command, code=2), command
     assert "'a' and 'b'" in d.kith("run", "-S", "a", "-S", "b", "touch", "ran", code=2)
+    listed = d.kith("run", "-S", "one", "--", f"{BUILD}/kith", "--socket", "kithd.sock", "run", "-S", "two",
+                    "--", "sh", "-c", f"for name in one two; do {BUILD}/kith --socket kithd.sock "
+                    'wait "service $name>=1" || exit; done; echo both')
+    assert "both" in listed, "the hint's nested commands register both services"
     assert "'p=1' and 'p=2'" in d.kith("register", "twice", "--port", "p=1", "--port", "p=2", code=2)
     for flag, first, second in ("--weight", "1", "2"), ("--share", "5%", "6%"), ("--meta", "k=1", "k=2"):
         assert f"{flag} has two values" in d.kith("override", "web", flag, first, flag, second, code=2)
