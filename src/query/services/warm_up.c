@@ -4,7 +4,7 @@
 #include "directory/weights.h"
 #include "query/services/offers_in.h"
 
-enum { STEPS = 10, QUEUED_MAX = 10 /* the rate limit passes that many records in a second */ };
+enum { STEPS = 10, BUSY_STEPS_PER_S = 5 };
 
 static kith_us span_of(const struct kith_definition *offer)
 {
@@ -34,14 +34,21 @@ static uint8_t percent_at(const struct kith_warmth *warmth, kith_us step_us, kit
 	return step > 0 ? (uint8_t)(step * 100 / STEPS) : 1;
 }
 
-/* One step passes each second in any case, so that endless other changes stop no warm-up. */
+/* While records wait, steps take only half of the host's rate. So the queue empties, which a service
+ * that has changed recently needs, and yet endless other changes stop no warm-up. */
 static bool may_step(struct kith_offers *o, kith_us now)
 {
-	if (now < o->sure_step_at && kith_node_services_queued(o->node, NULL) >= QUEUED_MAX) {
-		o->warm_up_at = kith_us_min(o->warm_up_at, o->sure_step_at);
+	if (kith_node_services_queued(o->node, NULL) == 0)
+		return true;
+	if (now >= o->busy_steps_until) {
+		o->busy_steps_until = now + KITH_SECOND;
+		o->busy_steps = 0;
+	}
+	if (o->busy_steps == BUSY_STEPS_PER_S) {
+		o->warm_up_at = kith_us_min(o->warm_up_at, o->busy_steps_until);
 		return false;
 	}
-	o->sure_step_at = now + KITH_SECOND;
+	o->busy_steps++;
 	return true;
 }
 

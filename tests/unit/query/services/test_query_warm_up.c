@@ -156,22 +156,25 @@ static unsigned count_at(unsigned percent)
 
 static void steps_are_skipped_while_other_changes_wait(void **)
 {
-	must_register("{'name':'a','warm_up_ms':100000}");
-	must_register("{'name':'b','warm_up_ms':100000}");
-	must_register("{'name':'c','warm_up_ms':100000}");
+	char text[64];
+
+	for (unsigned i = 0; i < 15; i++) {
+		snprintf(text, sizeof(text), "{'name':'s%u','warm_up_ms':100000}", i);
+		must_register(text);
+	}
 	kith_offers_tick(offers, now);
-	node->queued = 100;
-	for (unsigned step = 1; step <= 3; step++) { /* one at a time, and each has its turn */
+	node->queued = 1;
+	for (unsigned step = 1; step <= 3; step++) { /* half of the host's rate, in turns */
 		const kith_us at = now + step * 10 * KITH_SECOND;
 
 		kith_offers_tick(offers, at);
-		assert_int_equal(count_at(10 * step), 1);
-		assert_int_equal(count_at(1), 3 - step);
+		assert_int_equal(count_at(10 * step), 5);
+		assert_int_equal(count_at(1), 15 - 5 * step);
 		assert_true(kith_offers_deadline(offers) <= at + KITH_SECOND);
 	}
 	node->queued = 0;
 	kith_offers_tick(offers, now + 100 * KITH_SECOND);
-	assert_int_equal(count_at(0), 3);
+	assert_int_equal(count_at(0), 15);
 }
 
 int main(void)
