@@ -68,6 +68,8 @@ ELSEWHERE = {
     "kith authority pool NAME": ("tests/daemon/rotation.py", '"authority", "pool"'),
     "kith help %s SUBCOMMAND": ("tests/daemon/slips.py", '"help", name, sub'),
     **dict.fromkeys(("kith promote ID", "kith promote%s"), ("tests/daemon/roles.py", "d.kith(*suggested)")),
+    "kith register --file": ("tests/daemon/dead_servers.py", '["--file", "api.json"]'),
+    "kith run -S": ("tests/daemon/commands.py", "the hint's nested commands"),
     "kith release NODE": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith release %s": ("tests/daemon/flap.sh", 'ask a release "$suggested"'),
     "kith --socket %s why": ("tests/cli/demo.sh", "why b"),
