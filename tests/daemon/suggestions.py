@@ -35,6 +35,8 @@ MENTIONS = re.compile(
 # Of these tests, only advice.py looks for side effects.
 ELSEWHERE = {
     "kith key copy FILE%s": ("tests/daemon/keys.sh", "key copy - --authority"),
+    "kith containers": ("tests/daemon/containers.py", '"containers"'),
+    "kith proxy": ("tests/daemon/proxy.py", '"proxy"'),
     "kith undrain --wait": ("tests/daemon/evidence.sh", "undrain --wait"),
     "kith renew --all": ("tests/daemon/advice.py", '"kith renew --all"'),
     "kith renew ID --from-log": ("tests/daemon/widening.py", '["id"], "--from-log"'),

@@ -25,6 +25,6 @@ enum kith_exit kith_libexec_run(struct kith_cli *c, const char *name, const char
 	error = errno;
 	free((void *)argv);
 	return kith_cli_fail_errno(
-		c, error, "install the package kithd, or build kith with its default options",
+		c, error, "install the package kithd, or build it with the default options",
 		"cannot run %s", path);
 }

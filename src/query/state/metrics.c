@@ -400,7 +400,7 @@ static void proxy_connections(struct scrape *m)
 {
 	const struct kith_proxy_row *row;
 
-	head(m, "kith_proxy_connections", "counter", "clients and tries of each mapping of kith proxy");
+	head(m, "kith_proxy_connections", "counter", "clients and tries of each mapping of the proxy");
 	for (uint32_t at = 0; (row = kith_proxies_next(m->s, &at)) != NULL;) {
 #define X(upper, word, help) \
 	sample(m, "kith_proxy_connections_total", \

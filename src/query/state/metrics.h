@@ -46,7 +46,7 @@
 	X(expiry_near, "1 if an expiry of this kind is less than two weeks and less than a " \
 		       "quarter of the lifetime away") \
 	X(breakers_open, "open circuit breakers of each service that applications report on") \
-	X(proxy_open_connections, "clients of each mapping of kith proxy") \
+	X(proxy_open_connections, "clients of each mapping of the proxy") \
 	X(proxy_avoided_addresses, "addresses of each mapping that only probes dial") \
 	X(service_tagged, \
 	  "1 if the local service has the tag that one of its checks sets, else 0") \
