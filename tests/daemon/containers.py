@@ -17,16 +17,16 @@ WEB = {"service": "web"}
 
 
 class World(Daemon):
-    options = ["network.listen=192.0.2.1:5484", *Daemon.options[1:]]
+    options = ["network.listen=192.0.2.1:5484", "control.app-group=*", *Daemon.options[1:]]
 
     def __init__(self, home):
         super().__init__(home)
         self.engine = Engine(self.home / "engine.sock", "docker")
         self.follow()
 
-    def follow(self, *flags):
+    def follow(self, *flags, socket="kithd.sock"):
         with open(self.home / "follower.log", "w") as log:
-            self.follower = Process([f"{BUILD}/kith", "--socket", self.home / "kithd.sock", "containers",
+            self.follower = Process([f"{BUILD}/kith", "--socket", self.home / socket, "containers",
                                      "--engine", f"unix://{self.engine.path}", *flags], stderr=log)
 
     def said(self, text):
@@ -183,6 +183,20 @@ def patterns_limit_the_names(w):
     assert list(w.rows()) == ["yes"]
 
 
+def a_rootless_engine_needs_only_the_rights_of_an_application(w):
+    w.clear()
+    w.follower.end()
+    w.follow(socket="kithd-app.sock")
+    gone = w.engine.run("gone", WEB | {"share": "5%"})
+    w.engine.run("checked", WEB | {"check.http": "/health"}, outer=8001)
+    w.shows("gone")
+    w.shows("checked", "port 8001")
+    w.follower.end()
+    w.engine.remove(gone)
+    w.follow(socket="kithd-app.sock")
+    until(lambda: list(w.rows()) == ["checked"])
+
+
 def main():
     if sys.argv[1:] == ["--inside"]:
         subprocess.run("ip link set lo up && ip link add eth0 up type bridge && "
@@ -193,7 +207,8 @@ def main():
                        a_container_passes_between_its_listen_and_its_exit,
                        a_stop_does_not_wait_for_an_inspection, a_takeover_leaves_no_gap_and_no_leftover,
                        kithd_gets_everything_again, a_service_of_the_host_keeps_its_id,
-                       each_mistake_has_a_message, a_pod_lends_its_ports, patterns_limit_the_names], w)
+                       each_mistake_has_a_message, a_pod_lends_its_ports, patterns_limit_the_names,
+                       a_rootless_engine_needs_only_the_rights_of_an_application], w)
             w.follower.end()
             w.end()
         finish()

@@ -4,6 +4,7 @@
 #include "directory/address.h"
 #include "directory/directory.h"
 #include "directory/meta.h"
+#include "query/codec/calls.h"
 
 #include <string.h>
 
@@ -60,6 +61,15 @@ static bool has_default_id(const struct kith_definition *d, const struct kith_ch
 	       (id[len] == '\0' || is_check_number(id + len) || is_tag_suffix(id + len, check));
 }
 
+/* That is how kith containers names its check, also for a rootless engine. */
+static bool has_container_id(const struct kith_definition *d, const struct kith_check *check)
+{
+	const size_t len = strlen(KITH_CONTAINER_CHECK);
+
+	return strncmp(check->id, KITH_CONTAINER_CHECK, len) == 0 &&
+	       strcmp(check->id + len, d->id) == 0;
+}
+
 /* An id that starts with @ is that of an external node in Consul's catalog. */
 static bool has_own_names(const struct kith_offers *o, const struct kith_definition *d,
 			  struct kith_owner_refusal *no)
@@ -84,7 +94,7 @@ static bool has_own_names(const struct kith_offers *o, const struct kith_definit
 		const struct kith_checked *known =
 			kith_checks_find(kith_offers_checks(o), check->id);
 
-		if (!has_default_id(d, check) ||
+		if (!(has_default_id(d, check) || has_container_id(d, check)) ||
 		    (known != NULL && strcmp(known->service, d->id) != 0) ||
 		    kith_offers_find(o, check->id) != NULL)
 			return refuse(no, kith_bytes_of(check->id),
