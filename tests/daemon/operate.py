@@ -61,6 +61,17 @@ def an_id_goes_first(d):
     await_values(d, "i", "maintenance", i=True, ia=True, ib=True, ic=True)
 
 
+def the_id_of_an_ended_instance_selects_no_sibling(d):
+    d.kith("register", "n")
+    d.kith("register", "n", "--id", "n2")
+    d.kith("deregister", "n")
+    for verb in ["override", "--weight", "2"], ["drain"]:
+        assert "--where 'id=*'" in d.kith(*verb, "n", code=1)
+    await_values(d, "n", "maintenance", n2=False)
+    d.kith("drain", "n", "--where", "id=*")
+    await_values(d, "n", "maintenance", n2=True)
+
+
 def the_undo_restores_what_each_instance_had(d):
     replicas(d, "u")
     d.kith("drain", "ua", "--reason", "it's bad")
@@ -210,6 +221,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="kith-test.") as home:
         d = Daemon(home)
         run_cases([a_name_selects_each_local_instance, an_id_goes_first,
+                   the_id_of_an_ended_instance_selects_no_sibling,
                    the_undo_restores_what_each_instance_had, a_refusal_changes_no_instance,
                    http_has_one_reply_and_one_key, a_share_follows_the_others, each_interface_takes_a_share,
                    a_named_port_has_an_srv_name, a_failover_entry_requires_and_excludes_tags,

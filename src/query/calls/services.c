@@ -403,7 +403,8 @@ static const struct kith_definition *find(struct kith_request *r, const char *hi
 
 static const char list_hint[] = "kith services --all -v lists the ids";
 static const char drain_hint[] =
-	"kith services --all -v lists the ids; for another host, give --via HOST instead of an id";
+	"kith services --all -v lists the ids, and --where 'id=*' selects all of a name; "
+	"for another host, give --via HOST instead of an id";
 
 /* Like find(), but prefers or requires the caller's own registration, which may wait for the id. */
 static const struct kith_definition *find_own(struct kith_request *r, bool is_required)

@@ -128,8 +128,10 @@ static void refuse_unknown(struct kith_request *r, const char *id)
 	kith_text_init(&t, message, sizeof(message));
 	kith_text_str(&t, "this host has no service or override with the id ");
 	kith_text_str(&t, id[0] != '\0' ? id : "that was given");
-	kith_reply_refuse(r, KITH_CALL_NOT_FOUND, message,
-			  "kith services --all -v lists the ids; for another host, add --via HOST");
+	kith_reply_refuse(
+		r, KITH_CALL_NOT_FOUND, message,
+		"kith services --all -v lists the ids, and --where 'id=*' selects all of a name; "
+		"for another host, add --via HOST");
 }
 
 void kith_services_refuse_overrides_full(struct kith_request *r)

@@ -21,19 +21,24 @@ static bool is_given(const struct kith_request *r, const char *argument)
 	return !kith_value_is(kith_value_get(r->args, argument), KITH_TREE_NIL);
 }
 
-/* An unknown word gets the refusal of an id, which may repeat an earlier removal. */
+/* An unknown word gets the refusal of an id, which may repeat an earlier removal. So does the id of an
+ * instance that has ended: a script that means it must not drain its siblings. */
 bool kith_targets_are_named(const struct kith_request *r, bool knows_id)
 {
 	const struct kith_bytes name = kith_arg_text(r, "name");
 	const struct kith_definition *d;
+	bool is_name = false;
 
 	if (is_given(r, "filter") || is_given(r, "ids") || (name.p != NULL && !is_given(r, "id")))
 		return true;
 	for (uint32_t i = 0;
-	     name.p != NULL && !knows_id && (d = kith_offers_at(r->s->host.offers, i)) != NULL; i++)
-		if (has_name(d, name))
-			return true;
-	return false;
+	     name.p != NULL && !knows_id && (d = kith_offers_at(r->s->host.offers, i)) != NULL;
+	     i++) {
+		if (has_name(d, name) && d->had_namesake)
+			return false;
+		is_name |= has_name(d, name);
+	}
+	return is_name;
 }
 
 static bool is_among_ids(const struct kith_request *r, const char *id)
