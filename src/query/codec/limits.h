@@ -127,6 +127,8 @@ enum {
 #define KITH_CHECKS_FIRST (1 * KITH_SECOND)
 /* A refused check is repeated at that pace for so long. */
 #define KITH_CHECKS_REFUSED_FOR (30 * KITH_SECOND)
+/* But it is not repeated if it has failed like that so recently. */
+#define KITH_CHECKS_RELAPSE_WITHIN (300 * KITH_SECOND)
 /* What is known of a service outlives a restart of kithd that takes no longer. */
 #define KITH_CHECKS_BELIEVED (60 * KITH_SECOND)
 /* After a restart, the service of a session waits this long for its client. */

@@ -153,6 +153,23 @@ static void a_refused_check_is_repeated_for_a_while_once_it_is_critical(void **)
 	assert_true(refuse() >= 9 * KITH_SECOND);
 }
 
+static void a_relapse_is_not_repeated(void **)
+{
+	const struct kith_check c = check("a", KITH_CHECK_TCP);
+
+	set("web", &c);
+	refuse(); /* before the first pass, which is no failure of the server */
+	for (int life = 0; life < 3; life++) {
+		const kith_us until = now + (life == 2 ? KITH_CHECKS_RELAPSE_WITHIN : 0);
+
+		do
+			result(KITH_SERVICE_PASSING, "");
+		while (now < until);
+		refuse();
+		assert_int_equal(refuse() > KITH_SECOND, life == 1);
+	}
+}
+
 static void one_run_at_a_time(void **state)
 {
 	const struct kith_check c = check("a", KITH_CHECK_TCP);
@@ -507,6 +524,7 @@ int main(void)
 		T(a_service_is_critical_until_it_was_checked),
 		T(an_interval_is_kept_and_not_the_same_for_all),
 		T(a_refused_check_is_repeated_for_a_while_once_it_is_critical),
+		T(a_relapse_is_not_repeated),
 		T(one_run_at_a_time),
 		T(the_third_failure_counts_and_the_second_success),
 		T(failures_warn_before_they_are_critical),
