@@ -52,7 +52,7 @@ static struct kith_offer_range range_of(const struct kith_offers *o,
 }
 
 /* The instance itself counts even while it is not usable, so that it returns with the right weight.
- * Returns its rank in its group. */
+ * So do those that only this host cannot reach, as on another spoke. Returns its rank in its group. */
 static uint32_t take_census(const struct kith_offers *o, const struct kith_definition *offer,
 			    uint8_t percent, struct kith_share_census *c)
 {
@@ -65,9 +65,9 @@ static uint32_t take_census(const struct kith_offers *o, const struct kith_defin
 
 		if (each->service.self && kith_bytes_are(each->service.id, offer->id)) {
 			rank = c->members[percent];
-		} else if (kith_offer_is_usable(each) && each->share_percent != 0) {
+		} else if (kith_offer_is_usable_nearby(each) && each->share_percent != 0) {
 			c->members[each->share_percent]++;
-		} else if (kith_offer_is_usable(each)) {
+		} else if (kith_offer_is_usable_nearby(each)) {
 			c->rest_hundredths += kith_offer_share(each);
 			c->rest_weight += each->service.weight;
 		}

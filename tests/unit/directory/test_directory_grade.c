@@ -367,6 +367,21 @@ static void a_silent_minority_needs_no_decision(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A share's owner counts the instances that other hosts use. */
+static void an_instance_without_a_path_is_usable_nearby(void **)
+{
+	struct kith_offer o = {.service = {.status = KITH_STATUS_ALIVE,
+					   .health = KITH_SERVICE_PASSING,
+					   .port = 80,
+					   .unreachable = true},
+			       .is_closed = true};
+
+	assert_false(kith_offer_is_usable(&o));
+	assert_true(kith_offer_is_usable_nearby(&o));
+	o.service.maintenance = true;
+	assert_false(kith_offer_is_usable_nearby(&o));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -374,6 +389,7 @@ int main(void)
 		TEST(silence_omits_wakes_and_keeps_the_steady_count),
 		TEST(quarantine_omits_an_instance_but_moves_no_key),
 		TEST(a_pick_without_a_port_needs_no_path),
+		TEST(an_instance_without_a_path_is_usable_nearby),
 		TEST(a_pick_without_a_port_fails_open_on_all_hosts_alike),
 		TEST(an_omitted_instance_has_no_passing_check),
 		TEST(doubt_leaves_each_address_family_an_instance),
