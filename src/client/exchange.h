@@ -46,7 +46,7 @@ struct kith_default_socket {
 /* Reads the environment, and returns the result of kith_default_socket_find(). */
 const char *kith_default_socket_init(struct kith_default_socket *s);
 /* Returns s->path. Call it for each connection, because kithd may start after its client. The first
- * socket that exists is final, so that a restart of kithd moves no client to another cluster. */
+ * socket in use is final, so that a restart of kithd moves no client to another cluster. */
 const char *kith_default_socket_find(struct kith_default_socket *s);
 /* Connects and shakes hands. KITH_EINVAL: the path is longer than a socket's can be; KITH_EUNREACHABLE;
  * KITH_ETIMEOUT; KITH_EMALFORMED, KITH_ETOOBIG: no answer that we understand; KITH_EREFUSED. Close it in

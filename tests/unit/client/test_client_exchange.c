@@ -5,9 +5,11 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 /* Connecting, and a kithd that is slow in every way, are in test_cli_caller.c. */
@@ -21,6 +23,27 @@ static void the_environment_names_the_socket(void **state)
 	assert_string_equal(kith_default_socket_init(&s), "/x/y.sock");
 	setenv("KITH_SOCKET", "", 1);
 	assert_non_null(strstr(kith_default_socket_init(&s), "/kithd.sock"));
+}
+
+static void a_socket_that_is_left_over_is_not_final(void **)
+{
+	struct sockaddr_un at = {.sun_family = AF_UNIX};
+	struct kith_default_socket stale = {.own = "/nonexistent/kithd.sock"}, live;
+	const int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+	char dir[] = "/tmp/kith-test.XXXXXX";
+
+	assert_non_null(mkdtemp(dir));
+	snprintf(at.sun_path, sizeof(at.sun_path), "%s/kithd.sock", dir);
+	snprintf(stale.path, sizeof(stale.path), "%s", at.sun_path);
+	live = stale;
+	assert_int_equal(bind(fd, (struct sockaddr *)&at, sizeof(at)), 0);
+	kith_default_socket_find(&live);
+	close(fd);
+	kith_default_socket_find(&stale);
+	unlink(at.sun_path);
+	rmdir(dir);
+	assert_true(live.is_found);
+	assert_false(stale.is_found);
 }
 
 /* {"Seq":1,"Error":""} and the body {"n":7} */
@@ -59,6 +82,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_environment_names_the_socket),
+		cmocka_unit_test(a_socket_that_is_left_over_is_not_final),
 		cmocka_unit_test(a_late_answer_is_received_later),
 	};
 
