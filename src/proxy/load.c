@@ -62,7 +62,11 @@ void kith_proxy_load(void *load)
 		may_ask &= rc == 0;
 		if (rc == KITH_EINVAL || rc == KITH_ENOTFOUND || rc == KITH_ERIGHT ||
 		    !kith_proxy_report_admits(&l->report, m, is_new, why)) {
-			kith_proxy_refuse(l->why, "'%s': %.480s", m->text, why);
+			kith_proxy_refuse(
+				l->why, "'%s': %.480s", m->text,
+				strstr(why, "unknown argument") != NULL
+					? "kithd is too old for the proxy; upgrade and restart it"
+					: why);
 			l->exit = rc == KITH_ERIGHT ? KITH_EXIT_FORBIDDEN : KITH_EXIT_USAGE;
 		}
 	}
