@@ -135,6 +135,7 @@ halt() {
 	pid=$(cat "$work/$1.pid")
 	rm "$work/$1.pid"
 	wait "$pid" 2>/dev/null
+	while [ -e "/proc/$pid" ]; do sleep 0.1; done # a host that a subshell booted is no child
 }
 
 new_network switch && ip_in switch "link add switch type bridge" "link set switch up" || exit 99
