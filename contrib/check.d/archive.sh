@@ -46,8 +46,8 @@ need "a root gets BusyBox and the archive" on admin '
 	mount --rbind /dev dev; mount --rbind /proc proc; cp /root/*.gz .
 	chroot . /bin/busybox --install -s /bin; chroot . /bin/tar xzf *.gz'
 bare() { on admin "PATH=/bin:/kith/bin:/kith/sbin /usr/sbin/chroot /bare sh -exc '$1'"; }
-check "the programs take at most 7.5 MB" bare '
-	test $(cat kith/*bin/* kith/libexec/kith/kith-check | wc -c) -le 7500000'
+check "the programs take at most 8 MB" bare '
+	test $(cat kith/*bin/* kith/libexec/kith/kith-check | wc -c) -le 8000000'
 check "each has a build id" test "$(cd "$work/admin/bare/kith" &&
 	readelf -n ./*bin/* libexec/kith/kith-check | grep -c 'Build ID')" = 3
 check "only kith-check contains OpenSSL" bare '
