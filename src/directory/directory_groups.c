@@ -67,6 +67,7 @@ void kith_name_group_leave(struct kith_directory *d, struct kith_ranked **set,
 		return;
 	name = name_of(g);
 	kith_list_remove(&g->in_queue);
+	kith_list_remove(&g->in_revisit);
 	kith_ranked_remove(set, order_by_name, &name);
 	kith_mem_free(d->alloc, g);
 }

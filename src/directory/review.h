@@ -31,8 +31,8 @@ struct kith_review {
 void kith_review(struct kith_directory *d, const struct kith_review *r);
 /* Returns whether kith_review() has work. */
 bool kith_review_is_due(const struct kith_directory *d);
-/* Queues the owners of these instances. */
-void kith_review_owners(struct kith_directory *d, const struct kith_offer_range *range);
+/* Queues the instances of a service, but not the other instances of their owners. */
+void kith_review_instances(struct kith_directory *d, struct kith_name_group *g);
 /* Records that an answer was made from these instances. */
 void kith_review_asked(struct kith_directory *d, const struct kith_offer_range *range);
 /* The same for each name that matches the glob. An empty glob matches all. It may pause. */
