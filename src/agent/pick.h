@@ -10,6 +10,9 @@
 #include <kith/kith.h>
 
 enum { KITH_PICK_CACHE_SERVICES = 256 };
+/* Each new name costs a scan of all instances. This many scans cost as much as a copy of every
+ * service, so the last of them makes that copy. */
+enum { KITH_PICK_CACHE_SCANS = 12 };
 
 struct kith_directory;
 struct kith_pick_cache;

@@ -159,6 +159,19 @@ static void any_number_of_names_can_be_picked(void **state)
 	assert_int_equal(compare("web"), 1);
 }
 
+static void only_the_first_names_cost_a_scan(void **)
+{
+	char name[16];
+
+	offer(&w.people[0], "web", 80);
+	for (int i = 0; i < 10 * KITH_PICK_CACHE_SCANS; i++) {
+		snprintf(name, sizeof name, "s%d", i);
+		assert_int_equal(compare(name), 0);
+	}
+	assert_int_equal(compare("web"), 1);
+	assert_int_equal(kith_pick_cache_directory(cache)->scans, KITH_PICK_CACHE_SCANS);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -166,6 +179,7 @@ int main(void)
 		TEST(a_cached_pick_equals_a_fresh_one),
 		TEST(other_services_and_hosts_cause_no_rebuild),
 		TEST(any_number_of_names_can_be_picked),
+		TEST(only_the_first_names_cost_a_scan),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
