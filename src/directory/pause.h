@@ -19,6 +19,8 @@
 #include "directory/directory.h"
 
 enum { KITH_PAUSE_STEPS = 128 }; /* between two pauses; a step takes up to about 10 us */
+/* A longer walk of a request goes on in the next turn of the loop, so that others get theirs. */
+enum { KITH_SLICE_STEPS = 1024 };
 
 /* Pauses if the rules above allow it. The caller must hold no memo, and must not be part of an
  * update or of a DNS answer. */
@@ -29,6 +31,12 @@ static inline void kith_pause_step(struct kith_directory *d)
 {
 	if (++d->pause.steps % KITH_PAUSE_STEPS == 0)
 		kith_pause_now(d);
+}
+
+/* `began` is the value of d->pause.steps when the slice began. */
+static inline bool kith_slice_is_spent(const struct kith_directory *d, uint32_t began)
+{
+	return d->pause.steps - began >= d->pause.slice_steps;
 }
 
 /* Returns true in a pause. The caller then changes nothing, and its query has to wait. */

@@ -210,6 +210,53 @@ uint32_t kith_sieve_member(const struct kith_sieve *s, uint32_t rank)
 			       judge_member, s);
 }
 
+bool kith_sieve_has_kept(const struct kith_sieve *s, const struct kith_offer *o)
+{
+	const struct kith_listed_offer *e =
+		(const void *)((const char *)o - offsetof(struct kith_listed_offer, offer));
+
+	return s->slot != NULL &&
+	       kith_marks_keep(&s->slot->offers, &s->directory->sieves.offers, &e->in_directory);
+}
+
+/* --- priming --- */
+
+/* Takes the next slice of so many entries. Stores its start in *from, and returns its end. The
+ * caller has updated the marks since `began`; after that many changes, the priming starts again. */
+static uint32_t next_slice(const struct kith_sieve *s, uint32_t began, uint32_t count,
+			   uint32_t *from)
+{
+	/* A judgement may cost a filter and a row of the answer. */
+	const uint32_t most = (s->directory->pause.slice_steps + 1) / 2;
+	struct kith_sieve_slot *slot = s->slot;
+
+	if (slot->is_primed && !kith_slice_is_spent(s->directory, began))
+		return *from = count;
+	*from = slot->is_primed ? 0 : slot->primed;
+	slot->is_primed = *from + most >= count;
+	slot->primed = slot->is_primed ? count : *from + most;
+	return slot->primed;
+}
+
+bool kith_sieve_prime(const struct kith_sieve *s, uint32_t members, uint32_t rank, uint32_t end)
+{
+	struct kith_directory *d = s->directory;
+	const uint32_t began = d->pause.steps, count = members + (end - rank);
+	uint32_t from, to;
+
+	if (count <= d->pause.slice_steps || (members > 0 && !update(s, true)) ||
+	    (rank < end && !update(s, false)))
+		return true;
+	to = next_slice(s, began, count, &from);
+	for (uint32_t at = from, stop = to < members ? to : members; at < stop; at++)
+		at = kith_marks_next(&s->slot->members, d->sets.by_name, at, stop, judge_member, s);
+	from = from > members ? from - members : 0;
+	for (uint32_t at = rank + from, stop = rank + (to > members ? to - members : 0); at < stop;
+	     at++)
+		at = kith_marks_next(&s->slot->offers, d->sets.offers, at, stop, judge_offer, s);
+	return s->slot->is_primed;
+}
+
 /* --- tallies --- */
 
 struct count {
@@ -235,6 +282,8 @@ bool kith_sieve_tally(const struct kith_sieve *s, struct kith_ranked **own)
 {
 	struct kith_directory *d = s->directory;
 	struct kith_sieve_slot *slot = s->slot;
+	const uint32_t began = d->pause.steps;
+	uint32_t end;
 	bool has_grown = false;
 	const struct count c = {s, slot != NULL ? &slot->tally : own, &has_grown};
 
@@ -246,8 +295,10 @@ bool kith_sieve_tally(const struct kith_sieve *s, struct kith_ranked **own)
 	}
 	if (!kith_list_has(&slot->with_tally))
 		kith_list_append(&d->sieves.with_tally, &slot->with_tally);
-	if (!update(s, false) || kith_marks_next(&slot->offers, d->sets.offers, 0, d->offer_count,
-						 count_offer, &c) < d->offer_count)
+	if (!update(s, false))
+		return false;
+	end = next_slice(s, began, d->offer_count, &(uint32_t){});
+	if (kith_marks_next(&slot->offers, d->sets.offers, 0, end, count_offer, &c) < end)
 		return false;
 	if (has_grown) {
 		slot->tally_version = ++d->sieves.last_version;

@@ -7,6 +7,7 @@
  * entry that matches or has changed.
  *
  * A sieve only saves time. A query that gets no slot visits every entry, with the same result.
+ * A new sieve has to judge every entry, so a request first primes it, in one slice for each turn.
  * Each call that walks may pause (pause.h), also without a slot.
  */
 #ifndef KITH_DIRECTORY_SIEVE_H
@@ -40,6 +41,8 @@ struct kith_sieve_slot {
 	uint64_t tally_version;
 	size_t tally_bytes; /* when it last grew */
 	size_t bytes;	    /* its part of kith_sieves.bytes */
+	uint32_t primed;    /* the entries that the present priming has judged */
+	bool is_primed;
 };
 
 struct kith_sieves {
@@ -69,8 +72,15 @@ void kith_sieve_open(struct kith_sieve *s, struct kith_bytes key, uint32_t span,
 uint32_t kith_sieve_offer(const struct kith_sieve *s, uint32_t rank, uint32_t end);
 /* The same for the ranks of kith_directory_by_name(). Ends with the number of members. */
 uint32_t kith_sieve_member(const struct kith_sieve *s, uint32_t rank);
+/* Judges the next slice of the query's entries, which are so many members by name and then the offers
+ * from `rank` to `end`. Returns true if a walk now finds few unjudged ones. Otherwise the caller
+ * should open the sieve again in the next turn. */
+bool kith_sieve_prime(const struct kith_sieve *s, uint32_t members, uint32_t rank, uint32_t end);
+/* Returns whether `keeps` has accepted this offer of the directory since its last change. */
+bool kith_sieve_has_kept(const struct kith_sieve *s, const struct kith_offer *o);
 /* Brings the tally (tally.h) of the kept offers up to date: the slot's, or `*own` without a slot.
  * Each content of any slot's tally has its own version. The key must serve no other kind of walk.
+ * It primes the sieve itself, and a slot's tally is complete only if is_primed is then set.
  * Returns false without memory; then discard the sieve. */
 [[nodiscard]] bool kith_sieve_tally(const struct kith_sieve *s, struct kith_ranked **own);
 /* Frees the slot, because a lack of memory may have falsified the walk. */

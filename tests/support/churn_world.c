@@ -8,6 +8,8 @@
 
 #include <stdlib.h>
 
+enum { SLICES_MAX = 10000 }; /* of one answer */
+
 static int refuse_leave(void *ctx, struct kith_rpc_time t)
 {
 	(void)ctx;
@@ -105,10 +107,14 @@ struct kith_http_call *churn_ask(struct churn_world *w, const char *target, cons
 		.method = body != NULL ? "POST" : "GET",
 		.target = target,
 		.body = {(const uint8_t *)body, body != NULL ? strlen(body) : 0}};
-	struct kith_http_call *c = kith_http_ask(w->http, w->t, &asked, NULL);
+	struct kith_http_call *c = kith_http_ask(w->http, w->t, &asked, NULL), *ready;
 
-	kith_http_tick(w->http, w->t);
 	assert_non_null(c);
-	assert_ptr_equal(kith_http_ready(w->http), c);
+	kith_http_tick(w->http, w->t);
+	for (uint32_t turns = 0; (ready = kith_http_ready(w->http)) == NULL; turns++) {
+		assert_true(turns < SLICES_MAX);
+		churn_turn(w, 0);
+	}
+	assert_ptr_equal(ready, c);
 	return c;
 }

@@ -49,7 +49,7 @@ struct kith_request {
 	struct kith_writer w; /* open between the begin and the end of the reply */
 	bool has_envelope;
 	bool was_empty;	  /* its early answer was, so it needs readiness */
-	bool was_held;	  /* it has waited for readiness or for tests, and runs again */
+	bool was_held;	  /* it has waited for readiness, tests or a turn, and runs again */
 	uint16_t status;  /* of the reply, as HTTP has it */
 	uint32_t charged; /* changes counted against the rates of applications */
 	enum kith_temporary temporary; /* set it before a refusal that will pass */

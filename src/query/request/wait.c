@@ -194,6 +194,16 @@ void kith_wait_resume_lookups(struct kith_app *s)
 	}
 }
 
+bool kith_wait_for_turn(struct kith_request *r, bool has_more)
+{
+	static const struct kith_wait_kind kind = {.step = kith_wait_end, .holds_exit = true};
+
+	r->was_held = has_more;
+	if (has_more)
+		kith_wait(r, &kind, 0);
+	return has_more;
+}
+
 void kith_waits_run(struct kith_app *s, const struct kith_event *e)
 {
 	for (struct kith_request *r = kith_wait_next(s, NULL, NULL), *next; r != NULL; r = next) {

@@ -29,6 +29,7 @@ struct kith_consul_item {
 	uint32_t check;                 /* which of its checks, where they are listed */
 	kith_us rtt;                    /* to where `near` says; KITH_NEVER: not known, or not asked */
 	uint32_t place;                 /* as it was added */
+	bool has_passed;                /* the filter, as the sieve has recorded */
 };
 
 struct kith_consul_ask {
@@ -68,12 +69,15 @@ typedef void kith_consul_add_f(struct kith_consul_ask *a, const struct kith_offe
  * filter is wrong; true: the answer is begun, with the headers that clients look at. */
 [[nodiscard]] bool kith_consul_ask_is_due(struct kith_consul_ask *a, uint64_t index);
 /* Decides about the instances of one service for this question, whose datacenter, tags, node-meta and
- * filter add to `within`. That may be NULL. False: the request is answered. */
+ * filter add to `within`. That may be NULL. False: the request is answered, or waits for a turn. */
 [[nodiscard]] bool kith_consul_ask_decide(struct kith_consul_ask *a, struct kith_offer_range range,
 					  const struct kith_selection *within, kith_consul_add_f *add);
 /* Opens the sieve of this route, topic and the arguments that select entries. */
 void kith_consul_ask_sieve(const struct kith_consul_ask *a, struct kith_sieve *sieve,
 			   struct kith_bytes topic, uint32_t span);
+/* Unless the sieve is primed, takes back the answer that has begun, and returns true. The request then
+ * runs again in the next turn. */
+bool kith_consul_ask_yields(struct kith_consul_ask *a, bool is_primed);
 /* Returns whether the item passes the request's filter. */
 bool kith_consul_ask_passes(const struct kith_consul_ask *a, struct kith_consul_filter *f,
 			    const struct kith_consul_item *item);

@@ -65,6 +65,11 @@ bool kith_consul_walk(struct kith_consul_ask *a, struct kith_bytes topic,
 
 	if (!begin(&k, a, topic, visit, d->member_count + offers))
 		return false;
+	if (kith_consul_ask_yields(a, kith_sieve_prime(&k.sieve, d->member_count, 0, offers))) {
+		end(&k);
+		kith_consul_ask_free(a);
+		return false;
+	}
 	for (uint32_t i = 0; (i = kith_sieve_member(&k.sieve, i)) < d->member_count; i++)
 		visit(a, kith_directory_by_name(d, i), NULL);
 	for (uint32_t i = 0; (i = kith_sieve_offer(&k.sieve, i, offers)) < offers; i++) {
@@ -129,10 +134,10 @@ void kith_consul_walk_names(struct kith_consul_ask *a)
 	end(&k);
 	if (!a->has_memory)
 		kith_http_say(a->c, 500, kith_strerror(KITH_ENOMEM));
-	else if (k.sieve.slot != NULL)
-		write_names_cached(a->c, k.sieve.slot);
-	else
+	else if (k.sieve.slot == NULL)
 		write_names(a->c, own);
+	else if (!kith_consul_ask_yields(a, k.sieve.slot->is_primed))
+		write_names_cached(a->c, k.sieve.slot);
 	kith_tally_free(&own, a->d->alloc);
 	kith_consul_ask_free(a);
 }
