@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/request/change.h"
+#include "base/mem.h"
 #include "query/request/access.h"
 #include "query/request/audit.h"
 #include "query/request/reply.h"
@@ -207,6 +208,11 @@ void kith_request_end(struct kith_request *r, uint16_t status, struct kith_bytes
 	const bool is_open = status == 0 || r->is_unstored;
 
 	kith_wait_end(r);
+	if (r->progress != NULL) {
+		kith_mem_free(&r->s->host.alloc, r->progress);
+		r->progress = NULL;
+		r->index = 0;
+	}
 	kith_audit_end(r, status);
 	r->is_unchanged = r->is_unstored = false;
 	kith_access_settle(r, kith_status_is_refusal(status));

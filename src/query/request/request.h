@@ -59,6 +59,7 @@ struct kith_request {
 	bool is_unchanged;	  /* it succeeded, but all was as it asked for already */
 	bool is_unstored;	  /* it took effect, but did not reach the disk */
 	struct kith_wait wait;
+	void *progress; /* owned, or NULL; of a count over several turns, whose first one set `index` */
 	bool has_session; /* services last until kith_change_end_session(); `r` is their session */
 };
 

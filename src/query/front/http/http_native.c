@@ -385,7 +385,7 @@ void kith_http_native(struct kith_http_call *c)
 	const struct kith_call *m = c->route->call;
 	struct kith_buf args;
 
-	if (m->watch != KITH_WATCH_NONE) {
+	if (m->watch != KITH_WATCH_NONE && c->r.progress == NULL) {
 		const struct kith_http_arg *name = m->is_lookup ? kith_http_arg(c, "name") : NULL;
 		const struct kith_bytes service = name != NULL ? name->value : kith_bytes_of("");
 		bool drifts;
