@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "query/calls/native.h"
 #include "base/shell.h"
+#include "query/calls/cursor.h"
 #include "query/broadcast/sending.h"
 #include "query/calls/forget_event.h"
 #include "query/request/conn.h"
@@ -72,28 +73,29 @@ static int read_filter(struct kith_request *r, struct wanted *wanted, char why[K
 	return rc;
 }
 
-/* A page begins after "name id", as told in `next`, or after all members of a name. */
+/* A page begins after "name id" and the counts, as told in `next`, or after all members of a name. */
 struct cursor {
 	char name[KITH_NAME_MAX + 1];
 	struct kith_mid mid;
+	struct kith_cursor_counts counts;
 };
 
 static bool read_cursor(struct kith_bytes text, struct cursor *c)
 {
-	const uint8_t *blank = text.len ? memchr(text.p, ' ', text.len) : NULL;
-	size_t len = blank ? (size_t)(blank - text.p) : text.len;
+	struct kith_bytes name = text, id;
+	const bool has_id = kith_cursor_take(&text, ' ', &name);
 	char hex[2 * sizeof(c->mid.b) + 1] = "";
 
 	*c = (struct cursor){.name = ""};
 	memset(c->mid.b, 0xFF, sizeof(c->mid.b));
-	if (len > KITH_NAME_MAX)
+	if (name.len > KITH_NAME_MAX)
 		return false;
-	memcpy(c->name, text.p, len);
-	if (blank == NULL)
+	memcpy(c->name, name.p, name.len);
+	if (!has_id)
 		return true;
-	if (text.len - len - 1 != sizeof(hex) - 1)
+	if (!kith_cursor_read_end(text, ' ', &id, &c->counts) || id.len != sizeof(hex) - 1)
 		return false;
-	memcpy(hex, blank + 1, sizeof(hex) - 1);
+	memcpy(hex, id.p, id.len);
 	return kith_hex_read(hex, c->mid.b, sizeof(c->mid.b)) == 0;
 }
 
@@ -104,9 +106,11 @@ static bool is_after(const struct kith_member_ref *ref, const struct cursor *c)
 	return order > 0 || (order == 0 && memcmp(&ref->mid, &c->mid, sizeof(ref->mid)) > 0);
 }
 
-static void write_next(struct kith_request *r, const struct kith_member_ref *last)
+static void write_next(struct kith_request *r, const struct kith_member_ref *last,
+		       struct kith_cursor_counts counts)
 {
-	char hex[2 * sizeof(last->mid.b) + 1], text[KITH_NAME_MAX + sizeof(hex) + 2];
+	char hex[2 * sizeof(last->mid.b) + 1];
+	char text[KITH_NAME_MAX + sizeof(hex) + 2 + KITH_CURSOR_COUNTS_BYTES];
 	struct kith_text t;
 
 	if (last == NULL) {
@@ -118,6 +122,7 @@ static void write_next(struct kith_request *r, const struct kith_member_ref *las
 	kith_text_str(&t, last->name);
 	kith_text_str(&t, " ");
 	kith_text_str(&t, hex);
+	kith_cursor_write_counts(&t, ' ', counts);
 	kith_write_key_text(&r->w, "next", text);
 }
 
@@ -125,7 +130,8 @@ static void write_page(struct kith_request *r, const struct kith_member_list *li
 		       const struct kith_expr *filter, const struct cursor *after, uint64_t limit)
 {
 	const struct kith_member_ref *last = NULL;
-	uint32_t i = 0, told = 0, unproven = 0;
+	struct kith_cursor_counts counts = after != NULL ? after->counts : (struct kith_cursor_counts){};
+	uint32_t i = 0, told = 0;
 	struct kith_member m;
 
 	while (after != NULL && i < list->count && !is_after(&list->refs[i], after))
@@ -138,13 +144,26 @@ static void write_page(struct kith_request *r, const struct kith_member_list *li
 			kith_write_member(r, &m, false);
 	}
 	kith_write_end(&r->w);
-	kith_write_key_u64(&r->w, "total", list->count);
+	if (counts.total == 0) {
+		counts = (struct kith_cursor_counts){.total = list->count};
+		for (uint32_t j = 0; j < list->count; j++)
+			counts.unproven += kith_node_is_unproven(r->s->host.node, &list->refs[j].mid);
+	}
+	kith_write_key_u64(&r->w, "total", counts.total);
 	kith_drift_write(&r->w, filter);
-	for (uint32_t j = 0; j < list->count; j++)
-		unproven += kith_node_is_unproven(r->s->host.node, &list->refs[j].mid);
-	kith_proof_write(&r->w, r->s, unproven);
-	write_next(r, i < list->count ? last : NULL);
+	kith_proof_write(&r->w, r->s, counts.unproven);
+	write_next(r, i < list->count ? last : NULL, counts);
 	kith_reply_end(r);
+}
+
+/* A page whose cursor has the counts needs only its own members, and one more. */
+static int list_members(struct kith_request *r, const struct wanted *wanted, const struct cursor *after,
+			uint64_t limit, struct kith_member_list *list)
+{
+	if (after == NULL || after->counts.total == 0 || !kith_directory_is_current(r->s->host.directory))
+		return kith_member_list_init(list, r->s, &wanted->sieve, is_wanted, wanted);
+	return kith_member_list_init_part(list, &wanted->sieve, is_wanted, wanted, after->name,
+					  (uint32_t)limit + 1);
 }
 
 void kith_native_members(struct kith_request *r)
@@ -159,6 +178,8 @@ void kith_native_members(struct kith_request *r)
 
 	(void)kith_value_u64(kith_value_get(r->args, "limit"), &limit);
 	has_after = kith_value_text(kith_value_get(r->args, "after"), &after_text);
+	if (has_after) /* without memory, the page comes from the node */
+		(void)kith_directory_update(r->s->host.directory);
 	if (limit < 1 || limit > KITH_PAGE_MAX) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, "kith.members: 'limit' must be 1 to 1000", "");
 	} else if (has_after && !read_cursor(after_text, &after)) {
@@ -166,7 +187,7 @@ void kith_native_members(struct kith_request *r)
 				  "kith.members: 'after' must be the 'next' of the previous page", "");
 	} else if (read_filter(r, &wanted, why) != 0) {
 		kith_reply_refuse(r, KITH_CALL_USAGE, why, "see kith-filter(7)");
-	} else if (kith_member_list_init(&list, r->s, &wanted.sieve, is_wanted, &wanted) != 0) {
+	} else if (list_members(r, &wanted, has_after ? &after : NULL, limit, &list) != 0) {
 		kith_reply_no_memory(r);
 		kith_member_list_fini(&list);
 	} else {

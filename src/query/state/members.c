@@ -34,6 +34,23 @@ static bool next_member(const struct kith_app *s, const struct kith_sieve *sieve
 	return false;
 }
 
+static bool add_member(struct kith_member_list *list, const struct kith_member *m)
+{
+	void *refs = list->refs;
+
+	if (!kith_mem_grow(list->alloc, &refs, &list->room, list->count + 1, sizeof(*list->refs)))
+		return false;
+	list->refs = refs;
+	list->refs[list->count++] = (struct kith_member_ref){m->name, m->mid};
+	return true;
+}
+
+static void sort(struct kith_member_list *list)
+{
+	if (list->count > 1)
+		qsort(list->refs, list->count, sizeof(*list->refs), by_name);
+}
+
 int kith_member_list_init(struct kith_member_list *list, const struct kith_app *s,
 			  const struct kith_sieve *sieve, kith_member_judge judge, const void *ctx)
 {
@@ -42,19 +59,35 @@ int kith_member_list_init(struct kith_member_list *list, const struct kith_app *
 
 	*list = (struct kith_member_list){.alloc = &s->host.alloc};
 	while (next_member(s, sieve, &cursor, &m)) {
-		void *refs = list->refs;
-
 		kith_pause_step(s->host.directory);
-		if (judge != NULL && !judge(ctx, &m))
-			continue;
-		if (!kith_mem_grow(list->alloc, &refs, &list->room, list->count + 1,
-				   sizeof(*list->refs)))
+		if ((judge == NULL || judge(ctx, &m)) && !add_member(list, &m))
 			return KITH_ENOMEM;
-		list->refs = refs;
-		list->refs[list->count++] = (struct kith_member_ref){m.name, m.mid};
 	}
-	if (list->count > 1)
-		qsort(list->refs, list->count, sizeof(*list->refs), by_name);
+	sort(list);
+	return 0;
+}
+
+/* The directory has namesakes in another order, so the list takes all members of each name. */
+int kith_member_list_init_part(struct kith_member_list *list, const struct kith_sieve *sieve,
+			       kith_member_judge judge, const void *ctx, const char *from, uint32_t count)
+{
+	const struct kith_directory *d = sieve->directory;
+	struct kith_member m;
+
+	*list = (struct kith_member_list){.alloc = d->alloc};
+	for (uint32_t rank = kith_directory_name_rank(d, from);
+	     (rank = kith_sieve_member(sieve, rank)) < d->member_count; rank++) {
+		const struct kith_member *listed = kith_directory_by_name(d, rank);
+
+		if (count == 0 && strcmp(listed->name, list->refs[list->count - 1].name) != 0)
+			break;
+		if (kith_node_member(d->node, &listed->mid, &m) != 0 || !judge(ctx, &m))
+			continue;
+		if (!add_member(list, &m))
+			return KITH_ENOMEM;
+		count -= count > 0 && strcmp(m.name, from) != 0;
+	}
+	sort(list);
 	return 0;
 }
 

@@ -28,6 +28,11 @@ typedef bool (*kith_member_judge)(const void *ctx, const struct kith_member *m);
 [[nodiscard]] int kith_member_list_init(struct kith_member_list *list,
 					const struct kith_app *s, const struct kith_sieve *sieve,
 					kith_member_judge judge, const void *ctx);
+/* The same for the members of the name `from`, and at least `count` > 0 later ones if there are so many.
+ * The sieve's directory must be current. */
+[[nodiscard]] int kith_member_list_init_part(struct kith_member_list *list, const struct kith_sieve *sieve,
+					     kith_member_judge judge, const void *ctx, const char *from,
+					     uint32_t count);
 void kith_member_list_fini(struct kith_member_list *list);
 
 /* By id, by name, or by the first 4 or more digits of an id. A shared name means its live holder, or
