@@ -96,7 +96,7 @@ void kith_consul_ask_add_decided(struct kith_consul_ask *a, const struct kith_of
 /* Leaves in the list what `filter` means, the nearest first if that is asked for. false: it is answered
  * that it could not be done, and the list is gone. */
 [[nodiscard]] bool kith_consul_ask_select(struct kith_consul_ask *a);
-/* Answers with the list as an array, and frees it. */
+/* Answers with the list as an array, or as the next slice of one, and frees it. */
 void kith_consul_ask_answer(struct kith_consul_ask *a);
 /* The same through the cache, for the instances of one service. The row must write nothing that can
  * change while the answer's index stays. */

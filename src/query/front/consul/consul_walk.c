@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "directory/tally.h"
 #include "query/codec/json.h"
+#include "query/front/http/http_slices.h"
 
 struct walk {
 	struct kith_consul_ask *ask;
@@ -56,29 +57,44 @@ static void end(struct walk *k)
 	kith_consul_filter_fini(&k->filter);
 }
 
+/* The order of `near` needs all rows at once. */
+static void visit_slice(struct walk *k, uint32_t offers)
+{
+	struct kith_consul_ask *a = k->ask;
+	const struct kith_directory *d = a->d;
+	const struct kith_http_slice at = kith_http_slice_begin(a->c);
+
+	for (uint32_t i = at.member; (i = kith_sieve_member(&k->sieve, i)) < d->member_count; i++) {
+		if (i > at.member && a->near == NULL && kith_http_slice_ends_at_member(a->c, i))
+			return;
+		k->visit(a, kith_directory_by_name(d, i), NULL);
+	}
+	for (uint32_t i = at.offer; (i = kith_sieve_offer(&k->sieve, i, offers)) < offers; i++) {
+		const struct kith_offer *o = kith_directory_offer(d, i);
+
+		if (i > at.offer && a->near == NULL && kith_http_slice_ends_at_offer(a->c, o))
+			return;
+		k->visit(a, o->member, o);
+	}
+}
+
 bool kith_consul_walk(struct kith_consul_ask *a, struct kith_bytes topic,
 		      kith_consul_visit_f *visit)
 {
 	const struct kith_directory *d = a->d;
 	const uint32_t offers = a->row->fields == &kith_consul_check_fields ? d->offer_count : 0;
 	struct walk k;
+	bool is_primed;
 
 	if (!begin(&k, a, topic, visit, d->member_count + offers))
 		return false;
-	if (kith_consul_ask_yields(a, kith_sieve_prime(&k.sieve, d->member_count, 0, offers))) {
-		end(&k);
+	is_primed = kith_sieve_prime(&k.sieve, d->member_count, 0, offers);
+	if (is_primed)
+		visit_slice(&k, offers);
+	else
 		kith_consul_ask_free(a);
-		return false;
-	}
-	for (uint32_t i = 0; (i = kith_sieve_member(&k.sieve, i)) < d->member_count; i++)
-		visit(a, kith_directory_by_name(d, i), NULL);
-	for (uint32_t i = 0; (i = kith_sieve_offer(&k.sieve, i, offers)) < offers; i++) {
-		const struct kith_offer *o = kith_directory_offer(d, i);
-
-		visit(a, o->member, o);
-	}
 	end(&k);
-	return true;
+	return !kith_consul_ask_yields(a, is_primed);
 }
 
 /* --- names and their tags --- */

@@ -9,9 +9,9 @@
 typedef void kith_consul_visit_f(struct kith_consul_ask *a, const struct kith_member *m,
 				 const struct kith_offer *o);
 
-/* Visits the members, and then the offers if the rows are checks. It may skip an entry whose items
- * the filter would remove. `topic` holds all that `visit` reads from the path. Returns false if the
- * request is answered, or waits for a turn. */
+/* Visits the next slice of the members, and then of the offers if the rows are checks. It may skip
+ * an entry whose items the filter would remove. `topic` holds all that `visit` reads from the path.
+ * Returns false if the request is answered, or waits for a turn. */
 [[nodiscard]] bool kith_consul_walk(struct kith_consul_ask *a, struct kith_bytes topic,
 				    kith_consul_visit_f *visit);
 /* The visitor for lists with one item for each entry. */

@@ -5,6 +5,7 @@
 #include "directory/pause.h"
 #include "query/codec/utf8.h"
 #include "query/front/http/http.h"
+#include "query/front/http/http_request.h"
 #include "query/request/wait.h"
 
 #include <string.h>
@@ -15,6 +16,16 @@ void kith_http_answer(struct kith_http_call *c, unsigned status, const char *typ
 	kith_buf_cut(&c->body, 0);
 	c->status = status;
 	c->type = type;
+}
+
+/* Thousands wait for the same thing: whoever asks word for word what was just answered gets a copy. The
+ * types that a client takes make no difference to anything that is waited for. */
+bool kith_http_is_answered_by(const struct kith_http_call *c, const struct kith_http_call *last,
+			      kith_us now)
+{
+	return last != NULL && last->status == 200 && c->until != KITH_NEVER &&
+	       last->until != KITH_NEVER && c->route == last->route && c->heartbeat_us == 0 &&
+	       kith_http_is_same(&c->request, &last->request) && (now >= c->until) == last->is_over;
 }
 
 void kith_http_answer_like(struct kith_http_call *c, const struct kith_http_call *other)

@@ -119,3 +119,19 @@ enum kith_http_right kith_http_right_of(const struct kith_http_asked *a, const s
 		return own->is_loopback_trusted ? KITH_HTTP_TRUSTED : KITH_HTTP_LOOK;
 	return a->from == KITH_HTTP_LOCAL ? KITH_HTTP_READ : KITH_HTTP_BROWSE;
 }
+
+/* Older clients of Consul show the token in the address. */
+enum kith_http_right kith_http_right_of_call(const struct kith_http_call *c,
+					     const struct kith_http_asked *asked)
+{
+	const struct kith_http_arg *token = kith_http_arg(c, "token");
+	struct kith_http_asked shown = *asked;
+	char text[256];
+
+	if (shown.token == NULL && token != NULL && token->value.len < sizeof(text)) {
+		memcpy(text, token->value.p, token->value.len);
+		text[token->value.len] = '\0';
+		shown.token = text;
+	}
+	return kith_http_right_of(&shown, c->host);
+}

@@ -29,5 +29,8 @@ enum kith_http_right {
 
 enum kith_http_right kith_http_right_of(const struct kith_http_asked *asked,
 					const struct kith_http_host *own);
+/* The same, but the token may also be an argument of the call. */
+enum kith_http_right kith_http_right_of_call(const struct kith_http_call *c,
+					     const struct kith_http_asked *asked);
 
 #endif
