@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "directory/review.h"
 #include "query/front/consul/consul_shape.h"
+#include "query/state/feed.h"
 
 #include <stdio.h>
 
@@ -139,6 +140,7 @@ static size_t read_answer(struct churn_world *w, const struct churn_route *route
 		if (kith_http_is_stream(c)) {
 			*stream = c;
 			kith_http_continue(c, w->t.now);
+			kith_feeds_tick(&w->app);
 			kith_http_tick(w->http, w->t);
 		} else {
 			kith_http_close(&c);

@@ -6,7 +6,8 @@
 
 bool kith_watch_has_news(const struct kith_watch *w)
 {
-	return !w->has_begun || w->has_more || w->version < w->feed->version;
+	return !w->has_begun || (w->has_more && w->feed->is_filled) ||
+	       w->version < w->feed->version;
 }
 
 bool kith_watch_needs_snapshot(const struct kith_watch *w)
@@ -109,8 +110,7 @@ static void write_rtts(struct kith_request *r, struct kith_watch *w, uint32_t co
 	w->moves = at != end ? move_at(at)->move - 1 : w->feed->moves;
 }
 
-uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uint32_t rows_max,
-			       struct kith_link **next)
+uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r, uint32_t rows_max)
 {
 	struct kith_feed *f = w->feed;
 	const bool is_snapshot = kith_watch_needs_snapshot(w);
@@ -120,23 +120,17 @@ uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uin
 	if (is_snapshot)
 		*w = (struct kith_watch){
 			.feed = f, .snapshot = f->version, .moves = f->moves, .has_begun = true};
-	first = *next != NULL ? *next : kith_feed_after(f, w->version);
+	first = kith_feed_after(f, w->version, w->has_more ? &w->last : NULL);
 	for (end = first; end != &f->by_version && count < rows_max; end = end->next)
 		count++;
-	w->has_more = end != &f->by_version;
-	w->version = w->has_more ? row_at(end->prev)->version : f->version;
+	w->has_more = end != &f->by_version || !f->is_filled;
+	w->version = end != &f->by_version ? row_at(end->prev)->version : f->version;
+	if (count > 0)
+		w->last = row_at(end->prev)->key;
 	kith_write_key_bool(&r->w, "snapshot", is_snapshot);
 	kith_write_key_bool(&r->w, "more", w->has_more);
 	write_rows(r, w, first, end);
 	if (!w->has_more && w->moves != f->moves)
 		write_rtts(r, w, rows_max);
-	*next = end;
 	return count;
-}
-
-uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r)
-{
-	struct kith_link *next = NULL;
-
-	return kith_watch_write_some(w, r, KITH_PAGE_MAX, &next);
 }

@@ -3,7 +3,7 @@
  * query/calls/watch.h: one client's position in a feed, and the batches that move it forward.
  *
  *	kith_feed_join(s, &query, &w.feed, why)
- *	kith_feeds_update(s); while (kith_watch_has_news(&w)) kith_watch_write(&w, r)
+ *	kith_feeds_update(s); while (kith_watch_has_news(&w)) kith_watch_write(&w, r, n)
  *	kith_feed_leave(w.feed)
  *
  * Nothing is queued for a client. A slow one skips intermediate states, and gets the last.
@@ -18,23 +18,20 @@
 /* Starts as zeros. */
 struct kith_watch {
 	struct kith_feed *feed;
-	uint64_t version;  /* the client has all rows up to this one */
-	uint64_t snapshot; /* the feed's version when the last snapshot began */
-	uint64_t moves;	   /* the client has the feed's round trips up to this one */
+	uint64_t version;	   /* the client has all rows up to this one */
+	uint64_t snapshot;	   /* the feed's version when the last snapshot began */
+	uint64_t moves;		   /* the client has the feed's round trips up to this one */
+	struct kith_feed_key last; /* the row of `version`, while has_more is set */
 	bool has_begun, has_more;
 };
 
-/* These four need a feed that is up to date and not broken, on a host that is ready. */
+/* These three need a feed that is up to date and not broken, on a host that is ready. */
 bool kith_watch_has_news(const struct kith_watch *w);
 /* Returns whether the next batch begins a snapshot. */
 bool kith_watch_needs_snapshot(const struct kith_watch *w);
-/* Writes the keys of the next batch into the open map of r->w, and returns its rows: at most
- * KITH_PAGE_MAX. It uses only r->s, r->t and r->w. */
-uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r);
-/* The same with a smaller limit, for several batches in a row. *next starts as NULL, and saves the
- * search for the following batch. It is valid until the feed changes. */
-uint32_t kith_watch_write_some(struct kith_watch *w, struct kith_request *r, uint32_t rows_max,
-			       struct kith_link **next);
+/* Writes the keys of the next batch into the open map of r->w, and returns the number of its rows.
+ * It uses only r->s, r->t and r->w. A snapshot has more to come until the feed is filled. */
+uint32_t kith_watch_write(struct kith_watch *w, struct kith_request *r, uint32_t rows_max);
 
 /* watcher.c: the call kith.watch, which keeps many watches on one connection. */
 void kith_watcher_call(struct kith_request *r);

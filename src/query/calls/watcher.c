@@ -61,16 +61,18 @@ void kith_watcher_free(struct kith_conn *c)
 	c->watcher = NULL;
 }
 
-/* Returns false if more batches are due than one message takes. */
+/* Returns false if more batches are due than one message takes, or a snapshot is incomplete. */
 static bool write_batches(struct kith_request *r, struct kith_watcher *w)
 {
+	bool is_filling = false;
 	uint32_t rows = 0;
 
 	/* Backwards, because closing a slot moves the last one. */
 	for (uint32_t i = w->count; i-- > 0 && rows < KITH_PAGE_MAX;) {
 		struct slot *s = &w->slots[i];
 
-		if (!has_news(s) && s->watch.moves == s->watch.feed->moves)
+		is_filling |= !is_refused(s) && !s->watch.feed->is_filled;
+		if (!has_news(s) && (s->watch.has_more || s->watch.moves == s->watch.feed->moves))
 			continue;
 		kith_write_map(&r->w);
 		kith_write_key_u64(&r->w, "id", s->id);
@@ -80,11 +82,11 @@ static bool write_batches(struct kith_request *r, struct kith_watcher *w)
 			kith_write_key_bool(&r->w, "closed", true);
 			close_slot(w, s);
 		} else {
-			rows += kith_watch_write(&s->watch, r);
+			rows += kith_watch_write(&s->watch, r, KITH_PAGE_MAX);
 		}
 		kith_write_end(&r->w);
 	}
-	return rows < KITH_PAGE_MAX;
+	return rows < KITH_PAGE_MAX && !is_filling;
 }
 
 static void write_news(struct kith_request *r, struct kith_watcher *w, bool may_arm)

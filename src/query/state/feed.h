@@ -21,7 +21,7 @@ enum {
 	KITH_FEED_USER_SHARE = 4,      /* an application's user may create a quarter of each */
 	KITH_FEED_ROWS_MAX = 1 << 18,  /* of all feeds; about 31 MB */
 	KITH_FEED_REMOVALS_KEPT = 256, /* a client that misses more gets a snapshot */
-	KITH_FEED_RESCAN_ROWS = 1024,  /* in one turn of the loop, by all feeds together */
+	KITH_FEED_FREED_ROWS = 8192,   /* of closed feeds, in one turn of the loop */
 	KITH_FEED_SCAN_S = 10	       /* round trips change without notice */
 };
 
@@ -74,6 +74,7 @@ struct kith_feed {
 	uint64_t judged_index;	/* of the directory, at the last update */
 	bool lists_all;		/* by the query, or by a filter on the state of members */
 	bool has_floor;		/* a dirty row may affect the other rows of its service */
+	bool is_new;		/* it has had no update yet */
 	bool is_filled;		/* its first scan is done */
 	uint8_t unsieved_scans; /* it judged rows while the directory lagged, so these skip none */
 	bool is_broken;		/* it ran out of rows or memory, and stays empty */
@@ -87,10 +88,15 @@ struct kith_feed {
 void kith_feed_leave(struct kith_feed *f);
 /* Brings the directory and all feeds up to date. It is cheap if nothing has changed. */
 void kith_feeds_update(struct kith_app *s);
-/* Begins a turn of the loop, in which kith_feeds_update() continues the periodic scans. */
+/* Begins a turn of the loop, in which kith_feeds_update() continues the scans. All feeds
+ * together judge one slice (directory/pause.h) in a turn. */
 void kith_feeds_tick(struct kith_app *s);
+/* Frees up to so many rows of closed feeds. Each tick does that too. */
+void kith_feeds_free_rows(struct kith_app *s, uint32_t count_max);
 kith_us kith_feeds_deadline(const struct kith_app *s);
-/* Returns the link of the first row above a version, or the head f->by_version. */
-struct kith_link *kith_feed_after(struct kith_feed *f, uint64_t version);
+/* Returns the link of the first row above a version, or the head f->by_version. The hint, or
+ * NULL, names the row that had this version, and saves the search unless that row has changed. */
+struct kith_link *kith_feed_after(struct kith_feed *f, uint64_t version,
+				  const struct kith_feed_key *hint);
 
 #endif

@@ -38,18 +38,16 @@ static void refuse_full(struct kith_request *r)
 			  limit_hint);
 }
 
-/* The JSON has no line break, so it fits one data field. Returns the start of the next batch. */
-static struct kith_link *write_event(struct kith_http_call *c, struct kith_link *next,
-				     uint32_t rows_max)
+/* The JSON has no line break, so it fits one data field. */
+static void write_event(struct kith_http_call *c, uint32_t rows_max)
 {
 	kith_buf_add(&c->body, "data: ", 6);
 	kith_write_init(&c->r.w, &kith_form_json, &c->body);
 	kith_write_envelope(&c->r, true);
-	(void)kith_watch_write_some(&c->watch, &c->r, rows_max, &next);
+	(void)kith_watch_write(&c->watch, &c->r, rows_max);
 	kith_write_end(&c->r.w);
 	(void)kith_write_done(&c->r.w);
 	kith_buf_add(&c->body, "\n\n", 2);
-	return next;
 }
 
 /* An event that turns out too long is written again with half the rows. One row always fits,
@@ -57,20 +55,18 @@ static struct kith_link *write_event(struct kith_http_call *c, struct kith_link 
 static void write_events(struct kith_http_call *c)
 {
 	uint32_t rows_max = EVENT_ROWS_MAX;
-	struct kith_link *first = NULL;
 
 	for (;;) {
 		const struct kith_watch before = c->watch;
 		const size_t start = c->body.len;
-		struct kith_link *next = write_event(c, first, rows_max);
 
+		write_event(c, rows_max);
 		if (c->body.len - start > EVENT_BYTES_MAX && rows_max > 1) {
 			kith_buf_cut(&c->body, start);
 			c->watch = before;
 			rows_max /= 2;
-		} else if (c->watch.has_more && c->body.len < ANSWER_BYTES && !c->body.bad) {
-			first = next;
-		} else {
+		} else if (!kith_watch_has_news(&c->watch) || c->body.len >= ANSWER_BYTES ||
+			   c->body.bad) {
 			return;
 		}
 	}

@@ -4,6 +4,7 @@
 #include "base/rng.h"
 #include "client/topic.h"
 #include "directory/grade.h"
+#include "directory/pause.h"
 #include "query/state/feed.h"
 #include "support/rpc_client.h"
 #include <setjmp.h>
@@ -20,6 +21,7 @@ static struct kith_rpc_conn *watcher, *plain;
 static struct kith_topics topics;
 static struct kith_reply reply;
 static unsigned rows_sent, rtts_sent, snapshots;
+static void (*between_calls)(void);
 
 static bool take(struct kith_rpc_conn *c)
 {
@@ -52,8 +54,11 @@ static void follow(void)
 			snapshots += kith_reply_bool(batch, "snapshot", false);
 			assert_int_equal(kith_topics_apply(&topics, batch), 0);
 		}
-		if (!kith_reply_bool(reply.root, "current", false))
-			rpc_ask(&w, watcher, "kith.watch", 1, "{}");
+		if (kith_reply_bool(reply.root, "current", false))
+			continue;
+		if (between_calls != NULL)
+			between_calls();
+		rpc_ask(&w, watcher, "kith.watch", 1, "{}");
 	}
 }
 
@@ -109,6 +114,7 @@ static int set_up(void **state)
 	plain = rpc_connect(&w, KITH_RPC_UNIX);
 	topics = (struct kith_topics){0};
 	rows_sent = rtts_sent = snapshots = 0;
+	between_calls = NULL;
 	settle();
 	return 0;
 }
@@ -459,7 +465,7 @@ static void a_rescan_takes_turns_and_misses_no_row(void **state)
 		w.node->view.changes++;
 		kith_directory_expire(&w.directory);
 		kith_app_tick(&w.app, w.t);
-		w.app.feeds.rescanned += KITH_FEED_RESCAN_ROWS - ROWS_LEFT; /* as by other feeds */
+		w.app.feeds.rescanned += KITH_SLICE_STEPS - ROWS_LEFT; /* as by other feeds */
 		kith_feeds_update(&w.app);
 		turns++;
 	} while (kith_app_deadline(&w.app) <= w.t.now && turns < 10);
@@ -491,11 +497,60 @@ static void a_view_follows_a_round_trip_within_a_second(void **state)
 	assert_int_equal(near->copy->answer.count, 2);
 }
 
+static struct kith_rng dice;
+static unsigned calls;
+
+static void change_in_a_new_turn(void)
+{
+	assert_in_range(++calls, 1, 100000);
+	if (kith_rng_below(&dice, 3) == 0)
+		change(&dice, true);
+	settle();
+}
+
+static void a_snapshot_over_many_turns_ends_with_the_plain_answer(void **state)
+{
+	static const char *const filters[] = {"", "zone=b", "state!=suspect"};
+	enum { SEEDS = 300 };
+
+	calls = 0;
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		const bool is_members = seed % 4 == 0;
+		const struct kith_topic *t;
+
+		tear_down(state);
+		set_up(state);
+		kith_rng_init_u64(&dice, seed);
+		for (int i = 0; i < 10; i++)
+			change(&dice, true);
+		settle();
+		w.directory.pause.slice_steps = 2;
+		between_calls = change_in_a_new_turn;
+		t = watch(is_members ? KITH_TOPIC_MEMBERS : KITH_TOPIC_SERVICES,
+			  is_members ? "" : "*", filters[seed % 3]);
+		w.directory.pause.slice_steps = KITH_SLICE_STEPS;
+		(is_members ? compare_members : compare_services)(t);
+	}
+	assert_true(calls > 2 * SEEDS);
+}
+
+static void a_closed_feed_frees_its_rows_in_the_next_turns(void **)
+{
+	(void)watch(KITH_TOPIC_SERVICES, "web", "");
+	kith_rpc_close(&watcher, w.t);
+	assert_non_null(w.app.feeds.dropped);
+	assert_int_equal(kith_feeds_deadline(&w.app), w.t.now);
+	kith_feeds_tick(&w.app);
+	assert_null(w.app.feeds.dropped);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(a_snapshot_over_many_turns_ends_with_the_plain_answer),
+		TEST(a_closed_feed_frees_its_rows_in_the_next_turns),
 		TEST(copies_equal_the_plain_answers),
 		TEST(copies_equal_the_plain_answers_in_a_partial_mesh),
 		TEST(a_copy_picks_among_workers_without_a_path),
