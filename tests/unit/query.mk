@@ -110,6 +110,7 @@ unit_tests += \
 	%D%/query/front/http/test_query_http_cache \
 	%D%/query/front/http/test_query_http_page \
 	%D%/query/front/http/test_query_sieve \
+	%D%/query/front/http/test_query_slices \
 	%D%/query/front/http/test_query_work \
 	%D%/query/front/http/test_query_http_prometheus
 
@@ -124,6 +125,8 @@ tests_unit_query_front_consul_test_query_consul_shape_LDADD = $(http_ldadd)
 # This one reads real nodes in the simulator.
 tests_unit_query_front_http_test_query_fresh_LDADD = $(http_libs) libkith_query.la libkith_json.la $(LDADD)
 tests_unit_query_front_http_test_query_sieve_LDADD = $(churn_ldadd)
+tests_unit_query_front_http_test_query_slices_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS)
+tests_unit_query_front_http_test_query_slices_LDADD = $(churn_ldadd) $(JANSSON_LIBS)
 tests_unit_query_front_http_test_query_work_LDADD = $(churn_ldadd)
 tests_unit_query_front_http_test_query_work_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_members
 tests_unit_query_front_http_test_query_http_LDADD = $(http_ldadd)
