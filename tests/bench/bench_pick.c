@@ -43,6 +43,30 @@ static void measure(struct kith_pick_cache *cache, const char *changed, unsigned
 	       (double)spent / ROUNDS / picks);
 }
 
+/* The first picks of many services, in a catalogue that has grown to 10,000 instances. */
+static void measure_names(void)
+{
+	enum { NAMES = 500, MORE_INSTANCES = 8000 };
+	struct kith_pick_cache *cache = kith_pick_cache_new();
+	struct kith_service picked;
+	char name[16];
+	clock_t began;
+
+	for (unsigned i = 0; i < MORE_INSTANCES; i++) {
+		snprintf(name, sizeof name, "s%u", i % (2 * NAMES));
+		offer(name, i, 80);
+	}
+	began = clock();
+	for (unsigned i = 0; i < NAMES; i++) {
+		snprintf(name, sizeof name, "s%u", i);
+		assert_int_equal(
+			kith_pick_cache_pick(cache, w.fix.n, name, kith_bytes_of("k"), &picked, 1),
+			1);
+	}
+	printf("%d new names: %.1f ms in all\n", NAMES, (double)(clock() - began) / 1000);
+	kith_pick_cache_free(&cache);
+}
+
 int main(void)
 {
 	struct kith_pick_cache *cache = kith_pick_cache_new();
@@ -54,6 +78,7 @@ int main(void)
 	measure(cache, "db", 1);
 	measure(cache, "db", 1000);
 	kith_pick_cache_free(&cache);
+	measure_names();
 	churn_close(&w);
 	return 0;
 }

@@ -15,6 +15,7 @@ import pathlib
 import socket
 import statistics
 import struct
+import subprocess
 import tempfile
 import time
 
@@ -117,6 +118,9 @@ def measure(directory: pathlib.Path, members: int, instances: int, build: pathli
             began = time.monotonic()
             newcomers[host] = stack.enter_context(
                 host.start(f"[dns]\nlisten = {host.address}:{DNS_PORT}\n", kithd_of(build)))
+            if options.wait:
+                subprocess.run([build / "kith", "-q", "-s", host.state / "kith.sock", "wait", "ready",
+                                "--for", "10m"], check=True)
             first = first_answer(host) if instances > 0 else set()
             if first:
                 results["answer s"].append(time.monotonic() - began)
@@ -150,6 +154,7 @@ def main() -> None:
                         help="newcomers of each row, in turn (3)")
     parser.add_argument("--idle", type=int, default=30, choices=range(3601), metavar="SECONDS",
                         help="length of the idle measurement; 0 omits it (30)")
+    parser.add_argument("--wait", action="store_true", help="run kith wait ready on each newcomer first")
     parser.add_argument("--beside", type=pathlib.Path, metavar="BUILD",
                         help="another build directory, which runs the cluster and gets rows of its own")
     parser.add_argument("--max-growth", type=float, metavar="PERCENT",

@@ -7,8 +7,9 @@ time. The run fails if a row with a goal grows over 15 times for ten times the s
 are for 10,000 members on a 2 GHz Xeon, so missing one only marks its row. Needs cc, nft and
 `make tests/support/crowd`.
 
---requests measures other rows among 10,000 members: one change under many blocking filters, a pick, and
-the longest time for which a long request keeps kithd from reading DNS queries.
+--requests measures other rows among 10,000 members: one change under many blocking filters, a pick, the
+longest time for which a long request keeps kithd from DNS queries and from other clients, and whole lists.
+Each kithd is asked for those by the kith of its own build.
 """
 
 import argparse

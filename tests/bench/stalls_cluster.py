@@ -85,8 +85,8 @@ class Cluster:
         self.services = b"".join(framed(entry) for entry in entries if entry[1] != MEMBER_ENTRY)
         shutil.copytree(self.host.state, directory / "pristine", ignore=shutil.ignore_patterns("*sock*"))
 
-    def kith(self, *words: object) -> str:
-        return subprocess.run([BUILD / "kith", "-s", self.host.state / "kith.sock", *map(str, words)],
+    def kith(self, *words: object, command: pathlib.Path = BUILD / "kith") -> str:
+        return subprocess.run([command, "-s", self.host.state / "kith.sock", *map(str, words)],
                               check=True, text=True, capture_output=True, cwd=self.directory).stdout
 
     def revoke_one(self) -> None:

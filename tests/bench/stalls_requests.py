@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The rows of stalls.py --requests: what many filters and picks cost, and how long DNS waits."""
+"""The rows of stalls.py --requests: what filters, picks and lists cost, and how long others wait."""
 
 import contextlib
 import http.client
@@ -133,14 +133,60 @@ def lookups(cluster: Cluster, kithd: pathlib.Path) -> Rows:
             yield f"DNS waits: {path.partition('=')[0]}", 10, repeat(lambda: run(path))
 
 
-SCENES = {scene.__name__: scene for scene in (filters, picks, lookups)}
+def turns(cluster: Cluster, kithd: pathlib.Path) -> Rows:
+    def run(path: str) -> float:
+        cluster.read_turns()
+        with cluster.request(path.format(next(numbers))) as response:
+            if "/watch/" in path:
+                next(line for line in response if b'"more":false' in line)
+                opening_ms = cluster.read_turns()[0]
+            else:
+                response.read()
+        time.sleep(0.3)  # for the work that follows the answer
+        if "/watch/" not in path:
+            return cluster.read_turns()[0]
+        closings_ms.append(cluster.read_turns()[0])
+        return opening_ms
+
+    closings_ms: list[float] = []
+    with cluster.running(kithd):
+        time.sleep(SETTLE_S)
+        for path in ("/kith/v1/status", "/kith/v1/prometheus/services", "/v1/health/state/any",
+                     "/v1/agent/members", "/v1/catalog/services?filter=ServicePort!={}",
+                     "/kith/v1/services?filter=port!={}", "/v1/health/service/every",
+                     "/v1/health/service/every?filter=Service.Port!={}", "/kith/v1/watch/services"):
+            yield f"longest turn: {path.partition('=')[0]}", 20, repeat(lambda: run(path))
+        yield "longest turn: closing that watch", 20, closings_ms
+
+
+def lists(cluster: Cluster, kithd: pathlib.Path) -> Rows:
+    def own_s() -> float:
+        usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return usage.ru_utime + usage.ru_stime
+
+    def run(words: str, has_command: bool) -> float:
+        before_s = cpu_s(daemon) + has_command * own_s()
+        cluster.kith(*words.split(), command=command)
+        return (cpu_s(daemon) + has_command * own_s() - before_s) * 1000
+
+    command = next(path for name in ("kith", "bin/kith") if (path := kithd.parents[1] / name).is_file())
+    with cluster.running(kithd) as daemon:
+        run("services", False)
+        time.sleep(SETTLE_S)
+        yield "kith services every, with the command", 150, repeat(lambda: run("services every", True))
+        yield "kith members", 0, repeat(lambda: run("members", False))
+        yield "kith wait ready", 0, repeat(lambda: run("wait ready", False))
+        yield "kith services --all port!=1", 1300, repeat(lambda: run("services --all port!=1", False))
+
+
+SCENES = {scene.__name__: scene for scene in (filters, picks, lookups, turns, lists)}
 
 
 def report(cluster: Cluster, builds: dict[str, pathlib.Path], scenes: list[str]) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    print(f"{'ms of processor time':50}{'build':>6}{'goal':>6}{'median':>11}{'worst':>11}{'runs':>5}")
+    print(f"{'ms of processor time':56}{'build':>6}{'goal':>6}{'median':>11}{'worst':>11}{'runs':>5}")
     for scene, (build, kithd) in itertools.product(scenes, builds.items()):
         for event, goal_ms, runs_ms in SCENES[scene](cluster, kithd):
             median_ms = statistics.median(runs_ms)
-            print(f"{event:50}{build:>6}{goal_ms or '':>6}{median_ms:11.3f}{max(runs_ms):11.3f}"
+            print(f"{event:56}{build:>6}{goal_ms or '':>6}{median_ms:11.3f}{max(runs_ms):11.3f}"
                   f"{len(runs_ms):5}" + "  above its goal" * (0 < goal_ms < median_ms), flush=True)
