@@ -67,7 +67,7 @@ static void write_counts(struct kith_request *r, const struct kith_condition *s)
 	if (s->absent[KITH_ABSENCE_ASLEEP] > 0)
 		kith_write_key_u64(w, "asleep", s->absent[KITH_ABSENCE_ASLEEP]);
 	kith_write_end(w);
-	kith_proof_write(w, r->s, kith_proof_count_members(r->s));
+	kith_proof_write(w, r->s, s->unproven);
 }
 
 static void write_services(struct kith_request *r)

@@ -206,17 +206,21 @@ static void note_renewal(const struct kith_node *node, const struct renewers *r,
 	lower(&x->first_overdue, m->certificate_not_after, m->name);
 }
 
-void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct kith_expiries *x)
+void kith_expiries_read(const struct kith_app *s, struct kith_expiries *x,
+			void (*visit)(void *ctx, const struct kith_member *m), void *ctx)
 {
+	const struct kith_rpc_time t = s->t;
 	const struct kith_node *node = s->host.node;
 	struct renewers renewers;
 	struct kith_member m;
 
 	memset(x, 0, sizeof(*x));
 	read_authorities(node, t.unix_ms / 1000, x, &renewers);
-	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
+	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);) {
 		if (m.status != KITH_STATUS_LEFT)
 			note_renewal(node, &renewers, &m, t.unix_ms / 1000, x);
+		visit(ctx, &m);
+	}
 	for (uint32_t i = 0; i < s->expired_count; i++)
 		x->dropped += s->expired[i].was_running && s->expired[i].dropped != KITH_NEVER &&
 			      t.now - s->expired[i].dropped < HOUR_S * KITH_SECOND;

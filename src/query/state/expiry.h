@@ -47,7 +47,9 @@ struct kith_expired_member {
 };
 
 const char *kith_expiry_kind_name(enum kith_expiry_kind kind);
-void kith_expiries_read(const struct kith_app *s, struct kith_rpc_time t, struct kith_expiries *x);
+/* Also passes each member to `visit`, because a second walk would cost as much again. */
+void kith_expiries_read(const struct kith_app *s, struct kith_expiries *x,
+			void (*visit)(void *ctx, const struct kith_member *m), void *ctx);
 /* Returns whether the certificate has less than these days and a quarter of its lifetime left.
  * If it ends with its signer, as with a ticket, the signer's lifetime counts. */
 bool kith_expiry_is_within(const struct kith_node *node, const struct kith_member *m, int64_t now_s,

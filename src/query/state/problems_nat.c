@@ -13,14 +13,10 @@ static void members_behind_nat(struct kith_condition *s)
 {
 	const struct kith_node *node = s->app->host.node;
 	char addr[KITH_ADDR_TEXT_MAX], rest[32] = "";
-	struct kith_member m, first;
-	uint32_t count = 0;
+	const uint32_t count = s->behind_nat;
+	struct kith_member first;
 
-	for (uint32_t cursor = 0; kith_node_members(node, &cursor, &m);)
-		if (m.status != KITH_STATUS_LEFT && kith_node_is_behind_nat(node, &m.mid) &&
-		    count++ == 0)
-			first = m;
-	if (count == 0)
+	if (count == 0 || kith_node_member(node, &s->first_behind_nat, &first) != 0)
 		return;
 	if (count > 1)
 		snprintf(rest, sizeof(rest), "; and %u more", count - 1);

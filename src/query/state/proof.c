@@ -4,15 +4,19 @@
 /* A member that is up synchronises sooner. After that, a lone host has no better source to wait for. */
 static const kith_us sync_patience_us = 5 * KITH_SECOND;
 
-uint32_t kith_proof_count_members(const struct kith_app *s)
+bool kith_proof_is_missing(const struct kith_node *node, const struct kith_member *m)
+{
+	return m->status == KITH_STATUS_ALIVE && kith_node_is_unproven(node, &m->mid);
+}
+
+static bool has_unproven_member(const struct kith_app *s)
 {
 	struct kith_member m;
-	uint32_t count = 0;
 
 	for (uint32_t cursor = 0; kith_node_members(s->host.node, &cursor, &m);)
-		count += m.status == KITH_STATUS_ALIVE &&
-			 kith_node_is_unproven(s->host.node, &m.mid);
-	return count;
+		if (kith_proof_is_missing(s->host.node, &m))
+			return true;
+	return false;
 }
 
 bool kith_proof_is_unsynced(const struct kith_app *s)
@@ -22,7 +26,7 @@ bool kith_proof_is_unsynced(const struct kith_app *s)
 	if (s->t.now - s->born >= sync_patience_us)
 		return false;
 	kith_node_view(s->host.node, &view);
-	return view.synced == KITH_NEVER && kith_proof_count_members(s) > 0;
+	return view.synced == KITH_NEVER && has_unproven_member(s);
 }
 
 void kith_proof_write(struct kith_writer *w, const struct kith_app *s, uint64_t unproven)

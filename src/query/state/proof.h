@@ -8,8 +8,8 @@
 
 #include "query/state/state.h"
 
-/* Counts the live members for which kith_node_is_unproven() holds. */
-uint32_t kith_proof_count_members(const struct kith_app *s);
+/* Returns whether the member is alive only according to the snapshot. */
+bool kith_proof_is_missing(const struct kith_node *node, const struct kith_member *m);
 /* Returns whether the node may lack what happened while kithd was stopped. */
 bool kith_proof_is_unsynced(const struct kith_app *s);
 /* Adds "unproven" to a reply if that many of its matches may be down, and "unsynced" if it may lack

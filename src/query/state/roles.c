@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/shell.h"
 #include "directory/claims.h"
+#include "directory/directory_in.h"
 #include "directory/meta.h"
 #include "query/state/history.h"
 
@@ -105,7 +106,7 @@ void kith_problems_of_roles(struct kith_condition *s)
 	struct names n;
 
 	for (struct kith_offer_range range = {}; kith_directory_next_name(d, &range);) {
-		for (uint32_t i = 0; range.is_routed && i < range.count; i++) {
+		for (uint32_t i = 0; range.group->is_decided && i < range.count; i++) {
 			const struct kith_offer *o = kith_range_offer(&range, i);
 
 			if (o->route.is_superseded && kith_offer_runs_role(o) &&

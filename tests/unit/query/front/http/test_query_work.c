@@ -206,6 +206,18 @@ static void hints_find_namesakes_without_a_walk(void **state)
 	churn_close(&w);
 }
 
+static void the_status_walks_the_members_once(void **)
+{
+	static struct churn_world w;
+
+	churn_open(&w, SMALL);
+	churn_turn(&w, 10 * KITH_SECOND);
+	visits = 0;
+	kith_http_close(&(struct kith_http_call *){churn_ask(&w, "/kith/v1/status", NULL)});
+	assert_in_range(visits, SMALL, 2 * SMALL - 1);
+	churn_close(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -213,6 +225,7 @@ int main(void)
 		cmocka_unit_test(churn_does_not_displace_a_failure),
 		cmocka_unit_test(a_forgotten_member_removes_its_services_by_name),
 		cmocka_unit_test(a_review_in_turns_loses_no_quick_change),
+		cmocka_unit_test(the_status_walks_the_members_once),
 		cmocka_unit_test(hints_find_namesakes_without_a_walk),
 	};
 
