@@ -4,7 +4,8 @@
 
 One service has an instance on each passive member (see sizing.py). Their weights, tags and ports
 vary, and a twentieth each is drained, warns or has a closed port. Every request draws its tags or its
-key anew. A time is the caller's wait, so that of a command includes its start.
+key anew. A time is the caller's wait, so that of a command includes its start. Only the last rows are
+processor time: that of kithd and of kith proxy, while the proxy follows the replacement of one instance.
 Everything runs on loopback in a network namespace. A registration searches the host's sockets, and
 there each member has one.
 """
@@ -28,12 +29,14 @@ import threading
 import time
 from typing import Callable, Optional
 
-from measure import BUILD, LIBS, Kithd, Process, await_true, enter_namespace, init_cluster
+from measure import BUILD, LIBS, Kithd, Process, await_true, cpu_s, enter_namespace, init_cluster
 
 DNS_PORT, OPEN_PORT, TAGS = 8600, 80, 8
 A, SRV = 1, 33
 SERVICE = "web.service.kith.internal"
 JSON = {"Content-Type": "application/json"}
+PROXY_PORT = 8100
+HOLDERS = {"role": "check.tag.primary = true\nsole-tag = primary", "share": "share = 5%"}
 Action = Callable[[], object]
 
 
@@ -117,6 +120,15 @@ def reads(c: Client) -> dict[str, Action]:
     }
 
 
+def role_reads(c: Client) -> dict[str, Action]:
+    return {
+        "role, DNS A": lambda: c.dns(f"primary.{SERVICE}"),
+        "role, Consul": lambda: c.get("/v1/health/service/web?passing&tag=primary"),
+        "role, pick": lambda: c.get(f"/kith/v1/pick/web?key={c.random.random()}&filter=tag=primary"),
+        "role, command": lambda: c.kith("services", "web", "tag=primary"),
+    }
+
+
 def changes(c: Client) -> dict[str, Action]:
     return {
         "override, HTTP": lambda: c.http("POST", "/kith/v1/override", {"id": c.own_id, "weight": 7}),
@@ -131,6 +143,10 @@ def changes(c: Client) -> dict[str, Action]:
     }
 
 
+def summary(times_ms: list[float]) -> str:
+    return f"{statistics.median(times_ms):.2f} ({max(times_ms):.2f})"
+
+
 def timed(action: Action, runs: int, before: Action = lambda: None) -> str:
     times_ms = []
     for _ in range(runs):
@@ -138,7 +154,28 @@ def timed(action: Action, runs: int, before: Action = lambda: None) -> str:
         began = time.perf_counter()
         action()
         times_ms.append((time.perf_counter() - began) * 1000)
-    return f"{statistics.median(times_ms):.2f} ({max(times_ms):.2f})"
+    return summary(times_ms)
+
+
+def proxy_rows(c: Client, daemon: Process, options: argparse.Namespace) -> dict[str, list[str]]:
+    def call() -> None:
+        with socket.create_connection(("127.0.0.1", PROXY_PORT)) as connection:
+            connection.recv(1)
+
+    def change_ms(process: Process) -> float:
+        before_s = cpu_s(process)
+        c.replace_own()
+        time.sleep(0.3)  # for the work that follows the answer
+        return (cpu_s(process) - before_s) * 1000
+
+    log, name = c.host.state.with_name("proxy.log"), "primary.web" if options.holder == "role" else "web"
+    with Process([f"{BUILD}/kith", "--socket", f"{c.host.state}/kith.sock", "proxy",
+                  f"{PROXY_PORT}={name}"], log) as proxy:
+        await_true(lambda: "instances are usable" in log.read_text(), "the proxy", 0.2)
+        rows = {"proxy, a call": [timed(call, options.runs), timed(call, options.runs, c.replace_own)]}
+        for label, process in ("proxy, its time", proxy), ("proxy, kithd's time", daemon):
+            rows[label] = ["-", summary([change_ms(process) for _ in range(options.runs)])]
+        return rows
 
 
 def accept_all(server: socket.socket) -> None:
@@ -154,14 +191,22 @@ def measure(directory: pathlib.Path, instances: int, options: argparse.Namespace
         await_true(lambda: log.read_text() != "", "the crowd", 0.2)
         if log.read_text() != "ready\n":
             sys.exit(log.read_text())
-        with host.start(f"[dns]\nlisten = {host.address}:{DNS_PORT}\n"):
-            await_true(lambda: host.knows(instances, instances - 1), "the catalogue", 0.2)
+        settings = f"[dns]\nlisten = {host.address}:{DNS_PORT}\n"
+        if options.holder:
+            settings += f"[checks]\nexec = yes\n[service.web]\nport = 80\n{HOLDERS[options.holder]}\n"
+        with host.start(settings) as daemon:
+            await_true(lambda: host.knows(instances, instances - (not options.holder)), "the catalogue",
+                       0.2)
             c = Client(host)
             c.replace_own()
+            if options.holder == "role":
+                c.kith("wait", "service web>=1 where tag=primary", "--for", "1m")
+            actions = reads(c) | (role_reads(c) if options.holder == "role" else {})
             rows = {name: [timed(action, options.runs), timed(action, options.runs, c.replace_own)]
-                    for name, action in reads(c).items() if options.rows in name}
-            return rows | {name: ["-", timed(action, options.runs, c.replace_own)]
-                           for name, action in changes(c).items() if options.rows in name}
+                    for name, action in actions.items() if options.rows in name}
+            rows |= {name: ["-", timed(action, options.runs, c.replace_own)]
+                     for name, action in changes(c).items() if options.rows in name}
+            return rows | (proxy_rows(c, daemon, options) if options.rows in "proxy" else {})
 
 
 def main() -> None:
@@ -170,6 +215,7 @@ def main() -> None:
     parser.add_argument("sizes", nargs="*", type=int, default=[10, 10000], metavar="INSTANCES",
                         help="the columns (10 10000)")
     parser.add_argument("--rows", default="", metavar="TEXT", help="only the rows that contain this")
+    parser.add_argument("--holder", choices=HOLDERS, help="add a local instance with a role or a share")
     parser.add_argument("--runs", type=int, default=9, choices=range(1, 101), metavar="N",
                         help="requests of each cell (9)")
     options = parser.parse_args()
