@@ -384,5 +384,15 @@ WAIT
 fake "$tmp/again.json"
 run wait 'members>=3' --for 60s
 check "a kithd that restarts meanwhile is waited for" exits 0
+cat >"$tmp/ready.json" <<'WAIT'
+{"kith.ready": [{"error": "joining", "body": {"v": 1, "ok": false, "index": 5,
+   "error": {"code": "not_ready", "message": "joining", "hint": "", "exit": 69}}},
+  {"body": {"v": 1, "ok": true, "index": 6, "ready": true}}],
+ "kith.changes": {"body": {"v": 1, "ok": true, "index": 6, "changes": [], "lost": false}}}
+WAIT
+fake "$tmp/ready.json"
+run wait ready --for 60s
+check "a wait for readiness needs no status, which visits every member" exits 0
+check "and sleeps until the next change" grep -q '"kith.changes", "body": {"from": 5' "$tmp/log"
 
 done_testing
