@@ -6,7 +6,7 @@
  *
  * All clients with the same query share a feed, and each remembers only the last version that it
  * got. A change costs O(log n). If a floor makes the instances depend on each other (grade.h), the
- * feed judges all of that service again, but only those with another result get a new version.
+ * feed judges those that are not preferred again, and any with another result gets a new version.
  */
 #ifndef KITH_QUERY_FEED_H
 #define KITH_QUERY_FEED_H

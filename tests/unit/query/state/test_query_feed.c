@@ -544,6 +544,26 @@ static void a_closed_feed_frees_its_rows_in_the_next_turns(void **)
 	assert_null(w.app.feeds.dropped);
 }
 
+/* A judgement would also bring the row's round trip up to date. */
+static void a_change_under_a_floor_leaves_the_preferred_rows_alone(void **)
+{
+	const struct kith_topic *t;
+
+	for (int i = 0; i < HOSTS; i++)
+		w.node->members[i].has_coordinate = true;
+	w.node->members[1].silent = true;
+	settle();
+	t = watch(KITH_TOPIC_SERVICES, "web", "port=80");
+	assert_int_equal(t->copy->answer.count, HOSTS - 1);
+	w.node->members[3].rtt = 50000;
+	w.t.now += 2 * KITH_SECOND;
+	w.node->members[2].silent = true;
+	settle();
+	follow();
+	assert_int_equal(t->copy->answer.count, HOSTS - 2);
+	assert_int_equal(rtts_sent, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -551,6 +571,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_snapshot_over_many_turns_ends_with_the_plain_answer),
 		TEST(a_closed_feed_frees_its_rows_in_the_next_turns),
+		TEST(a_change_under_a_floor_leaves_the_preferred_rows_alone),
 		TEST(copies_equal_the_plain_answers),
 		TEST(copies_equal_the_plain_answers_in_a_partial_mesh),
 		TEST(a_copy_picks_among_workers_without_a_path),
