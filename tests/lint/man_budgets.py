@@ -19,7 +19,7 @@ LIMIT_WORDS = 51_500
 BUDGETS_WORDS = {
     "kith-admission.7": 910,
     "kith-agent.3": 1120,
-    "kith-api.7": 2040,
+    "kith-api.7": 2080,
     "kith-client.3": 1230,
     "kith-consul.7": 2410,
     "kith-containers.7": 1380,
