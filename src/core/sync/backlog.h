@@ -7,6 +7,8 @@
  *
  * - Unchecked bytes decide only the order of the checks, and no other file can read them.
  * - An owner's manifest can stand in for the signatures of its services (core/services/manifest.h).
+ * - With kith_node_check_in_parallel(), the timer first has its next signatures checked on other
+ *   processors. The results are only a cache for core/trust/fact.c.
  * - The sync ends, and informs the node, only after the last check.
  * - Only one sync in a node's life reads ahead. All others check each frame as it arrives.
  */

@@ -224,6 +224,58 @@ static void the_read_ahead_is_bounded(void **state)
 	assert_int_equal(port_of("web"), 80);
 }
 
+static uint32_t jobs_run;
+
+static void run_backwards(unsigned, void (*job)(void *arg, uint32_t i), void *arg, uint32_t count)
+{
+	jobs_run += count;
+	while (count-- > 0)
+		job(arg, count);
+}
+
+static void run_nothing(unsigned, void (*)(void *arg, uint32_t i), void *, uint32_t)
+{
+}
+
+/* One member has a forged certificate, and one service a forged record. */
+static void fetch_with_two_forgeries(kith_parallel_f *run)
+{
+	enum { MEMBERS = 30, SERVICES = 90, FORGED = 5, FORGED_SERVICE = 60 };
+	static struct person members[MEMBERS];
+	char name[16];
+
+	jobs_run = 0;
+	kith_node_check_in_parallel(f.n, run, 2);
+	for (int i = 0; i < SERVICES; i++) {
+		snprintf(name, sizeof(name), "s%d", i);
+		send_service(name, 80, i == FORGED_SERVICE);
+	}
+	for (int i = 0; i < MEMBERS; i++) {
+		person_init(&f, &members[i], 10 + (uint32_t)i);
+		members[i].cert[members[i].cert_len - 1] ^= i == FORGED;
+		send_owner(&line, &members[i]);
+	}
+	send_end(&line);
+	fix_run(&f, 10 * KITH_MS);
+	for (int i = 0; i < MEMBERS; i++)
+		assert_int_equal(person_peer(&f, &members[i]) == NULL, i == FORGED);
+	for (int i = 0; i < SERVICES; i++) {
+		snprintf(name, sizeof(name), "s%d", i);
+		assert_int_equal(port_of(name), i == FORGED_SERVICE ? -1 : 80);
+	}
+}
+
+static void checks_in_parallel_reject_the_same_forgeries(void **)
+{
+	fetch_with_two_forgeries(run_backwards);
+	assert_in_range(jobs_run, 120, 160); /* of 154 signatures */
+}
+
+static void a_signature_without_a_parallel_result_is_checked_as_usual(void **)
+{
+	fetch_with_two_forgeries(run_nothing);
+}
+
 /* The seed has not answered yet. Returns whether the node refuses a ready member's sync. */
 static bool refuses_caller(uint32_t flags, kith_us after_us)
 {
@@ -269,6 +321,8 @@ int main(void)
 		TEST(all_lookups_of_a_turn_share_its_signatures),
 		TEST(only_one_stream_reads_ahead),
 		TEST(the_read_ahead_is_bounded),
+		TEST(checks_in_parallel_reject_the_same_forgeries),
+		TEST(a_signature_without_a_parallel_result_is_checked_as_usual),
 		cmocka_unit_test(no_caller_overtakes_the_first_fetch),
 	};
 
