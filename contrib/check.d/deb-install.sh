@@ -178,7 +178,7 @@ check "a query waits through a crash" on a '
 	pid=$(systemctl show -P MainPID kithd); kill -9 $pid; tail --pid $pid -s 0.05 -f /dev/null; kith members'
 check "a stop closes every port, and an upgrade leaves the daemon stopped" on a "
 	systemctl stop kithd; $install ./newer/*.deb
-	not systemctl is-active kithd; not grep : /proc/net/udp; test ! -e /run/kith"
+	not systemctl is-active kithd; not grep : /proc/net/udp; not grep /run/kith/ /proc/net/unix"
 on a 'systemctl start kithd; printf "[dns]\nttls = 5s\n" >/etc/kith/conf.d/x.conf'
 spared "an upgrade spares a daemon with an invalid configuration" kithd 'x.conf:2: .*ttls'
 on a 'printf "[dns]\nttl = 5s\n" >/etc/kith/conf.d/x.conf; chmod 600 /etc/kith/conf.d/x.conf'

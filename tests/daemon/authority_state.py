@@ -245,7 +245,8 @@ def crash_after_first_join():
     first.kith("register", "web:80")
     first.kith("register", "api:81")
     first.stop()
-    peer.stop()
+    peer.process.send_signal(signal.SIGSTOP)  # a closed port would prove its failure at once
+    until(lambda: is_stopped(peer))
     first.start(options=("-o", "timing.probe-interval=30s"))
     fails("a crash forgets no first peer", first.ask(*revoke), "isolated")
     fails("so it confirms no undrain", first.ask("undrain", "--wait", "--for", "0s"), "isolated")

@@ -21,7 +21,7 @@ for name in a b; do
 done
 try revoke b -a "$authority"
 claim_exit "an unlisted host is found, with its secrets" 0 "signing log" "Its renewer b" "cluster key" "HTTP token"
-renewer=$(echo "$out" | sed -n 's/.*kith authority retire //p')
+renewer=$(echo "$out" | sed -n 's/.*kith authority retire .* //p')
 check "the authority takes back its hosts" ask a -q renew --all -a "$authority"
 check "the printed id retires its one renewer" ask a authority retire "$renewer" -a "$authority"
 "$kith" -q admit b -a "$authority" >/dev/null
@@ -34,7 +34,7 @@ ask a -q ticket -a "$authority" >"$tmp/ticket"
 start d -o "cluster.seed=$(addr a)"
 until_true sees a alive d
 try revoke d -a "$authority"
-claim_exit "a ticket and a renewer without a name are listed" 0 "kith revoke --ticket" "If it held the renewer"
+claim_exit "a ticket and a renewer without a name are listed" 0 "kith revoke --socket $tmp/a.sock --ticket" "If it held the renewer"
 
 ask a -q authority renewer e -a "$authority" >"$tmp/unused"
 "$kith" -q join --ticket "$tmp/ticket" --name e --state "$tmp/e"
@@ -54,8 +54,8 @@ claim_exit "a script needs the id while the spare identity is valid" 2 "$id" "on
 try revoke "$id" -a "$authority"
 claim_exit "its former ticket, spare identity and unused renewer are listed" 0 \
 	"If it held this ticket" "other identity of e" "Its renewer e"
-renewer=$(echo "$out" | sed -n '/Its renewer e/{n;s/.*retire //p;}')
-spare=$(echo "$out" | sed -n 's/^  kith revoke //p')
+renewer=$(echo "$out" | sed -n '/Its renewer e/{n;s/.*retire .* //p;}')
+spare=$(echo "$out" | sed -n 's/^  kith revoke .* //p')
 check "the printed id revokes the spare identity" ask a -q revoke "$spare" -a "$authority"
 try authority retire "$spare" -a "$authority"
 claim_exit "a host is no authority" 1 "unknown authority"
