@@ -194,7 +194,8 @@ static void read_page(struct listing *l, char target[TARGET_BYTES])
 	if (next != NULL)
 		snprintf(target, TARGET_BYTES, "%.200s&limit=7&after=", l->target);
 	for (; next != NULL && *next != '\0'; next++)
-		sprintf(target + strlen(target), "%%%02x", (unsigned)*next);
+		snprintf(target + strlen(target), TARGET_BYTES - strlen(target), "%%%02x",
+			 (unsigned)*next);
 	json_decref(answer);
 }
 
@@ -254,7 +255,8 @@ static void check_listing(const struct route *r, bool has_changes)
 
 	snprintf(l.target, sizeof(l.target), "%s", r->target);
 	if (number != NULL)
-		sprintf(l.target + (number - r->target), "%u", ++filters);
+		snprintf(l.target, sizeof(l.target), "%.*s%u", (int)(number - r->target), r->target,
+			 ++filters);
 	snprintf(page, sizeof(page), "%.200s%s", l.target, r->key != NULL ? "&limit=7" : "");
 	churn_turn(&w, 0);
 	add_instant(r, l.target, l.instants);
