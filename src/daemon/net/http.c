@@ -3,7 +3,6 @@
 #include "base/addr.h"
 #include "base/list.h"
 #include "base/mem.h"
-#include "daemon/config/networks.h"
 #include "daemon/net/accept.h"
 #include "daemon/net/control.h"
 #include "daemon/net/http_admit.h"
@@ -188,6 +187,15 @@ static void end_call(struct exchange *e)
 	kith_http_close(&e->call);
 }
 
+static void watch_hangup(const struct kith_httpd *h, struct client *client)
+{
+	struct epoll_event hangup = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = client};
+
+	client->is_watched = epoll_ctl(h->hangups, client->is_watched ? EPOLL_CTL_MOD : EPOLL_CTL_ADD,
+				       client->fd, &hangup) == 0;
+}
+
+/* A client that has only ended its request still gets an answer that needs nothing but work. */
 static void on_hung_up(struct ev_loop *, ev_io *io, int)
 {
 	struct kith_httpd *h = io->data;
@@ -199,6 +207,10 @@ static void on_hung_up(struct ev_loop *, ev_io *io, int)
 
 		if (e == NULL)
 			continue; /* the library sees to it */
+		if (gone[i].events == EPOLLRDHUP && kith_http_is_at_work(e->call)) {
+			watch_hangup(h, e->client);
+			continue;
+		}
 		end_call(e);
 		e->is_gone = true;
 		wake(e);
@@ -210,13 +222,11 @@ static void on_hung_up(struct ev_loop *, ev_io *io, int)
 static enum MHD_Result sleep_on(struct exchange *e)
 {
 	struct client *client = e->client;
-	struct epoll_event hangup = {.events = EPOLLRDHUP | EPOLLONESHOT, .data.ptr = client};
 
 	MHD_suspend_connection(e->mhd);
 	client->asleep = e;
 	kith_list_remove(&client->link);
-	client->is_watched = epoll_ctl(e->h->hangups, client->is_watched ? EPOLL_CTL_MOD : EPOLL_CTL_ADD,
-				       client->fd, &hangup) == 0;
+	watch_hangup(e->h, client);
 	kith_list_append(&e->h->waiting, &e->link);
 	return MHD_YES;
 }
@@ -284,25 +294,10 @@ static enum MHD_Result answer(struct exchange *e)
 
 /* --- requests -------------------------------------------------------------------------------- */
 
-static enum kith_http_from from_of(const struct exchange *e)
-{
-	const struct kith_addr *a = &e->client->addr;
-	const struct kith_host *host = e->h->host;
-
-	if (a->family == 0)
-		return e->client->is_page ? KITH_HTTP_PAGE : KITH_HTTP_UNIX;
-	if (kith_addr_is_loopback(a) && !host->monitors->limits_loopback)
-		return KITH_HTTP_LOOPBACK;
-	if (kith_networks_is_local(host->local_networks, a) ||
-	    kith_networks_is_local(&host->monitors->networks, a))
-		return KITH_HTTP_LOCAL;
-	return KITH_HTTP_NETWORK;
-}
-
 static enum MHD_Result ask(struct exchange *e, const char *method)
 {
 	struct kith_http_asked asked = {
-		.from = from_of(e),
+		.from = kith_httpd_from(e->h->host, &e->client->addr, e->client->is_page),
 		.access = e->client->peer->access,
 		.method = method,
 		.target = e->target,
@@ -499,7 +494,7 @@ kith_us kith_httpd_deadline(const struct kith_httpd *h)
 
 bool kith_httpd_is_flushed(const struct kith_httpd *h)
 {
-	return h == NULL || h->sending == 0;
+	return h == NULL || (h->sending == 0 && !kith_http_has_long_answer(h->http));
 }
 
 /* --- life ------------------------------------------------------------------------------------ */

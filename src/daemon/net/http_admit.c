@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/http_admit.h"
+#include "daemon/config/networks.h"
 #include "base/addr.h"
 #include "daemon/net/control.h"
 #include "daemon/net/descriptors.h"
@@ -178,4 +179,17 @@ void kith_httpd_log_denial(struct kith_httpd_peers *peers, const struct kith_add
 		 kith_f_number("status", status), kith_f_number("count", peers->unlogged_denials));
 	peers->unlogged_denials = 0;
 	peers->next_denial_log = kith_clock_now() + 10 * KITH_SECOND;
+}
+
+enum kith_http_from kith_httpd_from(const struct kith_host *host, const struct kith_addr *a,
+				    bool is_page)
+{
+	if (a->family == 0)
+		return is_page ? KITH_HTTP_PAGE : KITH_HTTP_UNIX;
+	if (kith_addr_is_loopback(a) && !host->monitors->limits_loopback)
+		return KITH_HTTP_LOOPBACK;
+	if (kith_networks_is_local(host->local_networks, a) ||
+	    kith_networks_is_local(&host->monitors->networks, a))
+		return KITH_HTTP_LOCAL;
+	return KITH_HTTP_NETWORK;
 }

@@ -6,6 +6,7 @@
 #include "base/list.h"
 #include "daemon/runtime/host.h"
 #include "query/state/host.h"
+#include "query/front/http/http.h"
 #include <ev.h>
 
 enum {
@@ -47,5 +48,8 @@ const struct kith_httpd_peer *kith_httpd_slowest(struct kith_httpd_peers *peers)
 /* Logs an answer of 401 or 403 to a TCP client, at most once in ten seconds for all clients. */
 void kith_httpd_log_denial(struct kith_httpd_peers *peers, const struct kith_addr *client,
 			   unsigned status);
+/* Classifies a client by its address, which has no family on a unix socket. */
+enum kith_http_from kith_httpd_from(const struct kith_host *host, const struct kith_addr *a,
+				    bool is_page);
 
 #endif

@@ -194,14 +194,19 @@ void kith_wait_resume_lookups(struct kith_app *s)
 	}
 }
 
+static const struct kith_wait_kind turn_wait = {.step = kith_wait_end, .holds_exit = true};
+
 bool kith_wait_for_turn(struct kith_request *r, bool has_more)
 {
-	static const struct kith_wait_kind kind = {.step = kith_wait_end, .holds_exit = true};
-
 	r->was_held = has_more;
 	if (has_more)
-		kith_wait(r, &kind, 0);
+		kith_wait(r, &turn_wait, 0);
 	return has_more;
+}
+
+bool kith_wait_is_for_turn(const struct kith_request *r)
+{
+	return r->wait.kind == &turn_wait;
 }
 
 void kith_waits_run(struct kith_app *s, const struct kith_event *e)

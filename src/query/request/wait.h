@@ -65,6 +65,7 @@ void kith_wait_resume_lookups(struct kith_app *s);
 /* Holds a request until the next turn of the loop if `has_more` is set, and returns that. The front
  * end then runs the request again, which does the next slice of its work. */
 bool kith_wait_for_turn(struct kith_request *r, bool has_more);
+bool kith_wait_is_for_turn(const struct kith_request *r);
 
 /* Passes a tick, or an event unless `e` is NULL, to all requests that wait. */
 void kith_waits_run(struct kith_app *s, const struct kith_event *e);

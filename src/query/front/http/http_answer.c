@@ -18,14 +18,25 @@ void kith_http_answer(struct kith_http_call *c, unsigned status, const char *typ
 	c->type = type;
 }
 
+bool kith_http_waits_like(const struct kith_http_call *c, const struct kith_http_call *other)
+{
+	return c->until != KITH_NEVER && other->until != KITH_NEVER && c->route == other->route &&
+	       c->heartbeat_us == 0 && kith_http_is_same(&c->request, &other->request);
+}
+
 /* Thousands wait for the same thing: whoever asks word for word what was just answered gets a copy. The
  * types that a client takes make no difference to anything that is waited for. */
 bool kith_http_is_answered_by(const struct kith_http_call *c, const struct kith_http_call *last,
 			      kith_us now)
 {
-	return last != NULL && last->status == 200 && c->until != KITH_NEVER &&
-	       last->until != KITH_NEVER && c->route == last->route && c->heartbeat_us == 0 &&
-	       kith_http_is_same(&c->request, &last->request) && (now >= c->until) == last->is_over;
+	return last != NULL && last->status == 200 && kith_http_waits_like(c, last) &&
+	       (now >= c->until) == last->is_over;
+}
+
+bool kith_http_is_at_work(const struct kith_http_call *c)
+{
+	return c->until == KITH_NEVER && c->heartbeat_us == 0 && !c->r.has_session &&
+	       (c->r.wait.kind == NULL || kith_wait_is_for_turn(&c->r));
 }
 
 void kith_http_answer_like(struct kith_http_call *c, const struct kith_http_call *other)

@@ -324,6 +324,33 @@ static void only_the_first_of_several_long_answers_holds_memory(void **)
 	churn_close(&w);
 }
 
+static void equal_blocking_queries_share_a_long_answer(void **)
+{
+	struct kith_http_call *calls[4], *c;
+	char target[TARGET_BYTES];
+	uint32_t done = 0;
+
+	open_world(1);
+	c = churn_ask(&w, "/v1/health/state/any", NULL);
+	snprintf(target, sizeof(target), "/v1/health/state/any?index=%" PRIu64, index_of(c));
+	kith_http_close(&c);
+	for (uint32_t i = 0; i < COUNT(calls); i++)
+		calls[i] = ask(target);
+	assert_false(kith_http_is_at_work(calls[0]));
+	offer(0, IDS, 3);
+	for (uint32_t turns = 0; done == 0; turns++) {
+		assert_true(turns < TURNS_MAX);
+		churn_turn(&w, KITH_MS);
+		while (kith_http_ready(w.http) != NULL)
+			done++;
+	}
+	assert_int_equal(done, COUNT(calls));
+	assert_int_equal(calls[3]->body.len, calls[0]->body.len);
+	for (uint32_t i = 0; i < COUNT(calls); i++)
+		kith_http_close(&calls[i]);
+	churn_close(&w);
+}
+
 /* Returns whether the request was answered without a turn of the loop. */
 static bool is_answered_at_once(const char *target)
 {
@@ -358,6 +385,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_long_list_holds_each_unchanged_row_once),
 		cmocka_unit_test(only_the_first_of_several_long_answers_holds_memory),
+		cmocka_unit_test(equal_blocking_queries_share_a_long_answer),
 		cmocka_unit_test(a_service_is_cached_unless_it_changes_between_its_slices),
 	};
 
