@@ -11,6 +11,7 @@ from injector import FULL_DISK, NO_FAULT, points_of, unsynced
 
 ID = re.compile(r"\b(?:[0-9a-f]{32}|[0-9a-f]{8})\b")
 RIVAL_S = 0.5
+STOPPED = {"member": "does not start"}
 
 
 class Sweep:
@@ -62,7 +63,7 @@ class Sweep:
         if key not in self.views:
             self.host.end_all()
             write_files(files)
-            seen = {"member": "does not start"}
+            seen = STOPPED
             if "a" in files and self.host.start()[0] == 0:
                 seen = view.of_member(self.host)
             self.views[key] = dict(seen, **{part: look(self.host) for part, look in self.row.parts.items()})
@@ -135,7 +136,8 @@ class Sweep:
         status = self.repeat(self.row.step)
         finished = self.capture()
         self.expect("the member runs neither old nor new", running, self.old, self.new)
-        self.expect("the state is neither old nor new", self.stored(files), self.old, self.new)
+        self.expect("the state is neither old nor new", self.stored(files), self.old, self.new,
+                    *[STOPPED] * self.row.bars_start)
         self.expect_later_epoch(files, running)
         self.expect_done("the repeat", *finished, self.new)
         assert status in (0, self.needless_status), f"the repeat fails: status {status}"

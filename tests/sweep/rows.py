@@ -28,6 +28,7 @@ class Row:
     keeps_view: bool = False  # the operation writes files, but must change nothing that users see
     survives: tuple = ()  # the points at which it must succeed
     waits: bool = False  # its points wait for a poll or a retry of the member
+    bars_start: bool = False  # a fault may leave a member that refuses to start until the repeat
     covers: str = ""  # the verbs and calls that it uses, besides the verb of the step
 
 
@@ -296,7 +297,7 @@ ROWS = [
                                "ticket -a test.authority >later"], JOIN_LATER + " --force"),
     Row("start-ticket", TICKET, "start ticket --name a --state a --join-only"),
     Row("start-later", LATER, "start later --state a --join-only"),
-    Row("start-copy", COPY, "start later --name z --state a --join-only"),
+    Row("start-copy", COPY, "start later --name z --state a --join-only", bars_start=True),
     Row("key-new", FOUNDED, "key new >out", keeps_view=True, proof=["key add out --state a"]),
     Row("key-add", ONE_KEY, ADD_KEY, parts=KEYS),
     Row("key-add-running", ONE_KEY, ADD_KEY, START, KEYS, covers="reload"),
