@@ -147,7 +147,7 @@ def errors(site):
 
 def interruption(site):
     (site.home / "h3.held").touch()
-    process = site.begin("exec " + DRAIN)
+    process = site.begin("exec env --default-signal=INT " + DRAIN)  # a background job ignores it
     output = process.stdout.readline() + process.stdout.readline()
     os.killpg(process.pid, signal.SIGINT)
     output += process.communicate(timeout=BOUND_S)[0]

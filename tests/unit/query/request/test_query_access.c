@@ -93,7 +93,7 @@ static void expect_allowed(enum kith_access access, const char *names)
 	"kith.version kith.status kith.fleet kith.ready kith.members kith.member kith.why "        \
 	"kith.rtt "                                                                                \
 	"kith.dns kith.changes "                                                                   \
-	"kith.services kith.counts kith.pick kith.failovers kith.failover kith.proxy "         \
+	"kith.services kith.counts kith.pick kith.failovers kith.failover kith.proxy "             \
 	"kith.checks kith.stats "
 
 /* Before you add a name, make sure that the call shows no secret and changes nothing of another
