@@ -27,7 +27,7 @@ SOURCES = pathlib.Path(__file__).resolve().parent
 MODULE = os.path.abspath(f"{answers.NSS_DIRECTORY}/libnss_kith.so.2")
 NUMBERS = {"h1": 1, "h2": 2, "h3": 20, "h4": 70}
 WEB, PORT = f"web.service.{DOMAIN}", 8080
-CANARY = {"h2": 1 / 21, "h3": 10 / 21, "h4": 10 / 21}
+CANARY = {"h2": 0.05, "h3": 0.475, "h4": 0.475}
 CALLS = 400  # the canary gets none of these once in 300 million runs
 RARE = 1e-8
 PYTHON = [sys.executable, "-IS", SOURCES / "calls.py"]
@@ -89,8 +89,10 @@ class Office(Workspace):
                               "env", f"LD_PRELOAD={MODULE}", f"KITH_DNS_SOCKET={self.client.socket}.dns"]
         for host in self.servers:
             command(host, *printed("With a drain"))
-        command(self.servers[0], *printed("A canary"))
-        require(lambda: self.weights("web") == [256, 2560, 2560], "h1 knows the canary")
+        require(lambda: self.weights("web") == [100] * 3, "h1 knows the servers")
+        words = [word.replace("web-1", "h2") for word in printed("A canary") if word != "--everywhere"]
+        command(self.servers[0], *words)
+        require(lambda: self.weights("web") == [11, 100, 100], "h1 knows the canary")
 
     def weights(self, service):
         rows = answers.api(self.client, f"/kith/v1/services?name={service}")["services"]
