@@ -292,9 +292,9 @@ void kith_choice_put(struct kith_choice *c, const struct kith_choice_row *row)
 		leave_turns(c, u);
 	if (!has_addrs(u, row)) {
 		forget_endpoints(c, u);
-		for (; u->endpoint_count < row->addr_count; u->endpoint_count++)
-			u->endpoints[u->endpoint_count] = (struct kith_endpoint){
-				.upstream = u, .addr = row->addrs[u->endpoint_count]};
+		for (size_t i = 0; i < row->addr_count; i++)
+			u->endpoints[u->endpoint_count++] =
+				(struct kith_endpoint){.upstream = u, .addr = row->addrs[i]};
 	}
 	u->answer = c->answer;
 	u->tier = tier;

@@ -89,8 +89,7 @@ static void change_something(void)
 {
 	static const char *const metas[] = {"", "\x81\xabkith-socket\xa3tcp",
 					    "\x81\xabkith-socket\xa3udp",
-					    "\x81\xabkith-socket\xa4"
-					    "both"};
+					    "\x81\xabkith-socket\244both"};
 	const uint32_t kind = kith_rng_below(&rng, 20);
 
 	if (kind == 0) {

@@ -42,8 +42,8 @@ static void variants_mean_the_same(void **)
 		"80=v2.web\nallow 10.0.0.1/32\nhold 2s\n",
 		"\xef\xbb\xbf# ports\r\n80=v2.web\r\nallow 10.0.0.1\r\nhold 2s",
 		"80=V2.WEB\rALLOW 10.0.0.1\rHOLD 2S\r",
-		"\t80 = v2.web.service.kith.internal  # the canary\n\nallow = "
-		"10.0.0.1\t\nhold\t2s\nhold 2000ms",
+		("\t80 = v2.web.service.kith.internal  # the canary\n\nallow = "
+		 "10.0.0.1\t\nhold\t2s\nhold 2000ms"),
 		"'80=v2.web.service'\nallow 10.0.0.1\nhold=2s"};
 
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
