@@ -142,7 +142,7 @@ SKIP = {
     "python3 ../tests/lab/compare_events": "needs Serf and about 5 minutes",
     "kith-sim run .*/tests/scenario/": "tests/sim/scenarios.sh runs it",
     "tests/unit/": "make check runs it",
-    "(python3 ../)?tests/bench/": "make check does not build benchmarks",
+    r"(\w+=\S+ )*((python3|sh) ../)?tests/bench/": "make check does not build benchmarks",
     "resolvectl |ip .* kith0": "part of a recipe that needs systemd-resolved",
     r"kith key passphrase \S+$": "prompts on a terminal",
     "getent ": "needs libnss_kith in nsswitch.conf",
