@@ -12,7 +12,10 @@ include %D%/files/local.mk
 include %D%/directory/local.mk
 include %D%/host/local.mk
 include %D%/agent/local.mk
-include %D%/query/local.mk
+include %D%/codec/local.mk
+include %D%/registry/local.mk
+include %D%/api/local.mk
+include %D%/front/local.mk
 include %D%/fetch/local.mk
 include %D%/client/local.mk
 include %D%/program/local.mk

@@ -13,8 +13,8 @@
 #define KITH_CLIENT_EXCHANGE_H
 
 #include "client/reply.h"
-#include "query/codec/buf.h"
-#include "query/codec/out.h"
+#include "codec/buf.h"
+#include "codec/out.h"
 
 enum {
 	KITH_REQUEST_MAX = 1 << 20, /* more than kithd takes */

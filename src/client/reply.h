@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * client/reply.h: one value that kithd sent, and easy ways to read it. query/codec/tree.h does the parsing
+ * client/reply.h: one value that kithd sent, and easy ways to read it. codec/tree.h does the parsing
  * within its bounds; here are the bytes that it borrows, and texts that end in NUL.
  */
 #ifndef KITH_CLIENT_REPLY_H
 #define KITH_CLIENT_REPLY_H
 
-#include "query/codec/tree.h"
+#include "codec/tree.h"
 
 enum {
 	KITH_REPLY_BYTES_MAX = 64 << 20, /* as much as kithd sends at most */

@@ -6,7 +6,7 @@
 #ifndef KITH_CONTAINERS_ENGINE_H
 #define KITH_CONTAINERS_ENGINE_H
 
-#include "query/codec/buf.h"
+#include "codec/buf.h"
 
 #include <curl/curl.h>
 #include <limits.h>

@@ -4,7 +4,7 @@
 #include "containers/registry.h"
 #include "containers/tracked.h"
 #include "program/say.h"
-#include "query/codec/calls.h"
+#include "codec/calls.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "client/outcome.h"
 #include "program/say.h"
-#include "query/codec/calls.h"
+#include "codec/calls.h"
 
 #include <errno.h>
 #include <stdio.h>

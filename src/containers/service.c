@@ -4,8 +4,8 @@
 #include "base/ascii.h"
 #include "base/duration.h"
 #include "base/mem.h"
-#include "query/codec/calls.h"
-#include "query/codec/fields.h"
+#include "codec/calls.h"
+#include "codec/fields.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,14 +2,14 @@
 /*
  * containers/service.h: turns a section of labels into the arguments of kith.register.
  *
- * query/codec/fields.h marks the fields that a label may set. Every port is translated, and every check
+ * codec/fields.h marks the fields that a label may set. Every port is translated, and every check
  * calls one of the container's own ports.
  */
 #ifndef KITH_CONTAINERS_SERVICE_H
 #define KITH_CONTAINERS_SERVICE_H
 
+#include "codec/buf.h"
 #include "containers/ports.h"
-#include "query/codec/buf.h"
 
 enum { KITH_CONTAINER_TTL_MS = 90'000, KITH_CONTAINER_RENEW_MS = 30'000 };
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/dialer.h"
 
+#include "api/request/wait.h"
 #include "base/time.h"
 #include "daemon/daemon.h"
 #include "daemon/runtime/journal_file.h"
 #include "directory/directory_in.h"
 #include "directory/targets.h"
 #include "host/clock.h"
-#include "query/request/wait.h"
 
 static bool fill(struct kith_daemon *d, struct kith_kept_batch *batch)
 {

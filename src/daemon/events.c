@@ -3,11 +3,11 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "directory/difference.h"
-#include "query/codec/apart.h"
-#include "query/codec/calls.h"
-#include "query/state/absence.h"
-#include "query/state/diagnosis.h"
-#include "query/state/history.h"
+#include "codec/apart.h"
+#include "codec/calls.h"
+#include "api/state/absence.h"
+#include "api/state/diagnosis.h"
+#include "api/state/history.h"
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #include "daemon/limits.h"
 #include "daemon/daemon.h"
 #include "host/clock.h"
-#include "query/state/problems.h"
+#include "api/state/problems.h"
 
 static const kith_us span_us = 60 * KITH_SECOND;
 

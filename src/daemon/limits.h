@@ -9,7 +9,7 @@
 #ifndef KITH_DAEMON_LIMITS_H
 #define KITH_DAEMON_LIMITS_H
 
-#include "query/state/host.h"
+#include "api/state/host.h"
 
 enum { KITH_LIMITS_WATCHED = 11 };
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/network_problems.h"
 
+#include "api/state/diagnosis.h"
+#include "api/state/problems.h"
 #include "base/time.h"
-#include "query/state/diagnosis.h"
-#include "query/state/problems.h"
 #include <string.h>
 
 /* A problem that returns sooner has not ended, so a flickering one does not fill the log. */

@@ -5,8 +5,8 @@
 #ifndef KITH_DAEMON_NETWORK_PROBLEMS_H
 #define KITH_DAEMON_NETWORK_PROBLEMS_H
 
+#include "api/state/state.h"
 #include "daemon/runtime/log.h"
-#include "query/state/state.h"
 
 enum { KITH_NETWORK_PROBLEMS_CODES = 16 }; /* more than the poll can find */
 

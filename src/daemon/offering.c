@@ -5,9 +5,9 @@
 #include "base/grace.h"
 #include "base/mem.h"
 #include "host/clock.h"
-#include "query/services/losses.h"
-#include "query/state/history.h"
-#include "query/state/tags.h"
+#include "registry/losses.h"
+#include "api/state/history.h"
+#include "api/state/tags.h"
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>

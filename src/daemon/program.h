@@ -13,7 +13,7 @@
 #ifndef KITH_DAEMON_PROGRAM_H
 #define KITH_DAEMON_PROGRAM_H
 
-#include "query/services/definition.h"
+#include "registry/definition.h"
 
 /* Stores the best available mark of the peer of a unix socket. */
 void kith_program_identify(int fd, uint32_t pid, struct kith_program *program);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/retry_file.h"
 
+#include "api/state/retries.h"
 #include "daemon/daemon.h"
-#include "query/state/retries.h"
 
 static bool add(void *batch, struct kith_bytes entry)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Persists the idempotency keys (query/state/retries.h). Each write replaces the whole file. */
+/* Persists the idempotency keys (api/state/retries.h). Each write replaces the whole file. */
 #ifndef KITH_DAEMON_RETRY_FILE_H
 #define KITH_DAEMON_RETRY_FILE_H
 

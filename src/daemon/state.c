@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
+#include "codec/calls.h"
 #include "daemon/daemon.h"
-#include "query/codec/calls.h"
 #include <stdio.h>
 
 enum { MEMBERS_SHOWN = 20 }; /* a screen; kith members has all */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/switches.h"
 
+#include "api/state/history.h"
 #include "daemon/daemon.h"
 #include "host/clock.h"
-#include "query/state/history.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #include "program/notify.h"
 #include "directory/signers.h"
 #include "host/clock.h"
-#include "query/state/expiry.h"
-#include "query/state/members.h"
+#include "api/state/expiry.h"
+#include "api/state/members.h"
 #include <stdio.h>
 
 /* Who came by a ticket goes on with the next one; nobody has to sign for it. */

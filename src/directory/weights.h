@@ -9,7 +9,7 @@
  * states in kith-weight-percent how much of that counts. Consul's API ignores that percentage.
  * The weight after the warm-up is in kith-full-weight, unless it is the published one.
  *
- * With kith-share=5%, the owner derives the weight (query/services/share.h), and states its
+ * With kith-share=5%, the owner derives the weight (registry/share.h), and states its
  * fraction in the same way. Such an instance is warming up only while it has kith-full-weight.
  */
 #ifndef KITH_DIRECTORY_WEIGHTS_H

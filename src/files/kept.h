@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * files/kept.h: logs of what outlives a restart: entries of kith_node_keep() in one, those of
- * query/services/offers.h in another, whose content is no business of this room. Entries are collected in a
+ * registry/offers.h in another, whose content is no business of this room. Entries are collected in a
  * batch, which is added at the end of the file, or replaces it. A crash tears the last batch at most;
  * what is before the damage is used.
  *

@@ -2,7 +2,7 @@
 #include "program/say.h"
 #include "base/crc.h"
 #include "base/escape.h"
-#include "query/codec/calls.h"
+#include "codec/calls.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -8,8 +8,8 @@
 #ifndef KITH_PROXY_DIAL_H
 #define KITH_PROXY_DIAL_H
 
+#include "codec/calls.h"
 #include "proxy/choice.h"
-#include "query/codec/calls.h"
 
 enum { KITH_TRIES_MAX = 3 };
 

@@ -11,7 +11,7 @@
 #define KITH_PROXY_MAPPING_H
 
 #include "base/subnet.h"
-#include "query/codec/calls.h"
+#include "codec/calls.h"
 
 enum {
 	KITH_MAPPINGS_MAX = 128,

@@ -11,8 +11,8 @@
  *	valgrind --tool=callgrind --toggle-collect='metered*' --dump-after='measure*' \
  *		tests/bench/bench_answers count
  */
-#include "query/front/dns/dns.h"
-#include "query/state/changes.h"
+#include "api/state/changes.h"
+#include "front/dns/dns.h"
 #include "support/churn_world.h"
 #include "support/dns_client.h"
 

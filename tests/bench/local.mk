@@ -24,10 +24,10 @@ EXTRA_PROGRAMS += %D%/bench_join
 tests_bench_bench_join_LDADD = $(core_ldadd)
 
 EXTRA_PROGRAMS += %D%/bench_claims
-tests_bench_bench_claims_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
+tests_bench_bench_claims_LDADD = $(front_libs) $(core_ldadd)
 
 EXTRA_PROGRAMS += %D%/bench_directory
-tests_bench_bench_directory_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
+tests_bench_bench_directory_LDADD = $(front_libs) $(core_ldadd)
 
 if HAVE_HTTP
 EXTRA_PROGRAMS += %D%/bench_watch

@@ -109,7 +109,7 @@ sed -n 's/^  *\([0-9][0-9]*\)  .*/\1/p' "$tmp/help" >"$tmp/exits"
 sed -n '/^.Sh EXIT STATUS/,/^.El/s/^\.It \([0-9][0-9]*\)$/\1/p' "$page" | cmp - "$tmp/exits" >"$tmp/cmp" 2>&1
 check "the manual's exit codes are help's" test ! -s "$tmp/cmp" -a -s "$tmp/exits"
 
-reasons=$(sed -n 's/^\tX([A-Z]*, "\([a-z]*\)", .*/\1/p' "$top_srcdir/src/query/front/dns/dns_why.h")
+reasons=$(sed -n 's/^\tX([A-Z]*, "\([a-z]*\)", .*/\1/p' "$top_srcdir/src/front/dns/dns_why.h")
 [ -n "$reasons" ] || not_ok "dns_why.h names reasons"
 run help dns
 for reason in $reasons; do

@@ -20,8 +20,8 @@ def numbers(release):
     return [int(number) for number in release.split(".")]
 
 
-floor = find(r'#define KITH_FLOOR_RELEASE "(.*)"', "src/query/codec/floor.h")
-floor_protocol = int(find(r"KITH_FLOOR_PROTOCOL = (\d+)", "src/query/codec/floor.h"))
+floor = find(r'#define KITH_FLOOR_RELEASE "(.*)"', "src/codec/floor.h")
+floor_protocol = int(find(r"KITH_FLOOR_PROTOCOL = (\d+)", "src/codec/floor.h"))
 previous = find(r"previous=\w+ # (.*)", "contrib/dist/previous.sh")
 stated = int(find(PROTOCOL_MAX, "include/kith/kith.h"))
 # A fixture holds only what its release added, so the protocol may be in an earlier one.

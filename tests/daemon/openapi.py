@@ -57,7 +57,7 @@ def each_field_is_explained(d):
 
 
 def no_description_has_lost_its_subject(d):
-    source = Path(os.environ["top_srcdir"], "src/query/front/http/http_openapi.c").read_text()
+    source = Path(os.environ["top_srcdir"], "src/front/http/http_openapi.c").read_text()
     subjects = {re.sub(r":(\w+)", r"{\1}", subject).replace("*", "{key}")
                 for subject in re.findall(r'^\t\{"([^"]+)",', source, re.M)}
     described = {path for _, path, operation in d.operations() if "description" in operation}

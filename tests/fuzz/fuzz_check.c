@@ -3,14 +3,14 @@
  * responses, its note, and the weights in a peer's meta. */
 #include "base/check.h"
 #include "base/text.h"
+#include "codec/limits.h"
 #include "directory/weights.h"
 #include "fetch/grpc.h"
 #include "fetch/request.h"
 #include "fetch/search.h"
-#include "query/codec/limits.h"
-#include "query/services/check.h"
-#include "query/services/check_codes.h"
-#include "query/services/check_target.h"
+#include "registry/check.h"
+#include "registry/check_codes.h"
+#include "registry/check_target.h"
 
 #include <string.h>
 

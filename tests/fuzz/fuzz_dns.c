@@ -5,8 +5,8 @@
  * query has none. The same bytes also serve as the answer of another name server.
  */
 #include "base/check.h"
-#include "query/front/dns/dns.h"
-#include "query/front/dns/dns_forward.h"
+#include "front/dns/dns.h"
+#include "front/dns/dns_forward.h"
 #include "support/dns_world.h"
 
 #include <stdlib.h>

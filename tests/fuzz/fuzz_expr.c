@@ -3,8 +3,8 @@
  * A filter, a NUL, and the name of what it judges: a member and a service. What is taken is inside its
  * bounds and says the same twice; what is refused is explained.
  */
-#include "query/state/filter.h"
-#include "query/state/state.h"
+#include "api/state/filter.h"
+#include "api/state/state.h"
 
 #include "base/check.h"
 #include "support/fake_node.h"

@@ -4,9 +4,9 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "query/codec/hcl_read.h"
-#include "query/codec/limits.h"
-#include "query/codec/tree.h"
+#include "codec/hcl_read.h"
+#include "codec/limits.h"
+#include "codec/tree.h"
 
 #include <stdlib.h>
 

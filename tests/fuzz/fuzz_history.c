@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /* Parses the input as history lines and as a stored idempotency key. Any text must survive as one
  * field. */
+#include "api/state/retries.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/codec/history_line.h"
-#include "query/state/retries.h"
+#include "codec/history_line.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
  */
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/codec/json_read.h"
-#include "query/codec/limits.h"
+#include "codec/json_read.h"
+#include "codec/limits.h"
 #include "support/http_world.h"
 
 #include <string.h>

@@ -3,8 +3,8 @@
  * restart must restore all that was accepted. */
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/codec/json.h"
-#include "query/front/consul/consul.h"
+#include "codec/json.h"
+#include "front/consul/consul.h"
 #include "support/fake_node.h"
 #include "support/http_world.h"
 

@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "codec/tree.h"
 #include "containers/process.h"
-#include "query/codec/tree.h"
 
 #include <stdlib.h>
 

@@ -11,8 +11,8 @@
  */
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/codec/limits.h"
-#include "query/codec/tree.h"
+#include "codec/limits.h"
+#include "codec/tree.h"
 #include "support/rpc_world.h"
 
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * must give a record, and must outlast a further restart. */
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/services/published.h"
-#include "query/services/timed_drain.h"
+#include "registry/published.h"
+#include "registry/timed_drain.h"
 #include "support/fake_node.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

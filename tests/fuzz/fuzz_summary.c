@@ -2,7 +2,7 @@
 /* A member's answer to the status query: the fields lie in the input, and are safe to print. */
 #include "base/check.h"
 #include "base/text.h"
-#include "query/codec/summary.h"
+#include "codec/summary.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -20,7 +20,7 @@ tests_fuzz_fuzz_certificate_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_certificate.in
 
 fuzz_programs += %D%/fuzz_claim
-tests_fuzz_fuzz_claim_LDADD = libkith_query.la $(fuzz_ldadd)
+tests_fuzz_fuzz_claim_LDADD = $(front_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_claim.in
 
 if HAVE_CONTAINERS
@@ -35,11 +35,11 @@ tests_fuzz_fuzz_mapping_LDADD = $(proxy_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_mapping.in
 
 fuzz_programs += %D%/fuzz_share
-tests_fuzz_fuzz_share_LDADD = libkith_query.la $(fuzz_ldadd)
+tests_fuzz_fuzz_share_LDADD = $(front_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_share.in
 
 fuzz_programs += %D%/fuzz_summary
-tests_fuzz_fuzz_summary_LDADD = libkith_query.la $(fuzz_ldadd)
+tests_fuzz_fuzz_summary_LDADD = $(front_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_summary.in
 
 fuzz_programs += %D%/fuzz_datagram
@@ -100,37 +100,37 @@ fuzz_ldadd = libkith_fuzzmain.la
 check_LTLIBRARIES += libkith_fuzzmain.la
 quick_programs += $(fuzz_programs)
 endif
-fuzz_ldadd += libkith_support.la libkith_sim.la libkith_query.la libkith_json.la $(room_libs) \
+fuzz_ldadd += libkith_support.la libkith_sim.la $(front_libs) $(room_libs) \
 	$(SODIUM_LIBS) $(MSGPACK_LIBS)
 
 libkith_fuzzmain_la_SOURCES = %D%/main.c
 
 # The RPC server over a node of arrays, which stands in for libkith.
 fuzz_programs += %D%/fuzz_rpc
-tests_fuzz_fuzz_rpc_LDADD = libkith_rpcclient.la libkith_query.la libkith_json.la \
+tests_fuzz_fuzz_rpc_LDADD = libkith_rpcclient.la $(front_libs) \
 	libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_rpc.in %D%/fuzz_rpc.repro
 
 fuzz_programs += %D%/fuzz_services
-tests_fuzz_fuzz_services_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
+tests_fuzz_fuzz_services_LDADD = $(front_libs) libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_services.in %D%/fuzz_services.repro
 
 fuzz_programs += %D%/fuzz_check
 tests_fuzz_fuzz_check_SOURCES = %D%/fuzz_check.c src/fetch/grpc.c src/fetch/request.c src/fetch/search.c
 tests_fuzz_fuzz_check_CPPFLAGS = $(AM_CPPFLAGS) -D_GNU_SOURCE
-tests_fuzz_fuzz_check_LDADD = libkith_query.la libkith_json.la $(fuzz_ldadd)
+tests_fuzz_fuzz_check_LDADD = $(front_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_check.in %D%/fuzz_check.repro
 
 fuzz_programs += %D%/fuzz_history
-tests_fuzz_fuzz_history_LDADD = libkith_query.la libkith_json.la $(fuzz_ldadd)
+tests_fuzz_fuzz_history_LDADD = $(front_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_history.in
 
 fuzz_programs += %D%/fuzz_expr
-tests_fuzz_fuzz_expr_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
+tests_fuzz_fuzz_expr_LDADD = $(front_libs) libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_expr.in
 
 fuzz_programs += %D%/fuzz_tagged
-tests_fuzz_fuzz_tagged_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
+tests_fuzz_fuzz_tagged_LDADD = $(front_libs) libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_tagged.in
 
 fuzz_programs += %D%/fuzz_date
@@ -142,14 +142,14 @@ tests_fuzz_fuzz_duration_LDADD = $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_duration.in
 
 fuzz_programs += %D%/fuzz_failover
-tests_fuzz_fuzz_failover_LDADD = libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
+tests_fuzz_fuzz_failover_LDADD = $(front_libs) libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_failover.in %D%/fuzz_failover.repro
 
 # The DNS over such a node.
 if HAVE_DNS
 fuzz_programs += %D%/fuzz_dns
 endif
-tests_fuzz_fuzz_dns_LDADD = libkith_dnsclient.la $(dns_libs) libkith_query.la libkith_json.la \
+tests_fuzz_fuzz_dns_LDADD = libkith_dnsclient.la $(dns_libs) $(front_libs) \
 	libkith_fakenode.la $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_dns.in %D%/fuzz_dns.repro
 
@@ -162,8 +162,8 @@ EXTRA_DIST += %D%/fuzz_envelope.in %D%/fuzz_handlers.in
 if HAVE_HTTP
 fuzz_programs += %D%/fuzz_http %D%/fuzz_import
 endif
-tests_fuzz_fuzz_http_LDADD = libkith_httpclient.la libkith_rpcclient.la $(http_libs) libkith_query.la \
-	libkith_json.la libkith_fakenode.la $(fuzz_ldadd)
+tests_fuzz_fuzz_http_LDADD = libkith_httpclient.la libkith_rpcclient.la $(http_libs) $(front_libs) \
+	libkith_fakenode.la $(fuzz_ldadd)
 tests_fuzz_fuzz_import_LDADD = $(tests_fuzz_fuzz_http_LDADD)
 EXTRA_DIST += %D%/fuzz_http.in %D%/fuzz_import.in
 
@@ -173,8 +173,7 @@ EXTRA_DIST += %D%/fuzz_hcl.in
 
 fuzz_programs += %D%/fuzz_environment
 tests_fuzz_fuzz_environment_LDADD = libkith_daemon.la libkith_program.la \
-	libkith_host.la libkith_files.la libkith_query.la \
-	libkith_json.la $(fuzz_ldadd)
+	libkith_host.la libkith_files.la $(front_libs) $(fuzz_ldadd)
 EXTRA_DIST += %D%/fuzz_environment.in
 
 fuzz_programs += %D%/fuzz_netstat
@@ -188,7 +187,7 @@ EXTRA_DIST += %D%/fuzz_hosts.in
 fuzz_programs += %D%/fuzz_names
 tests_fuzz_fuzz_names_LDADD = libkith_rpcclient.la libkith_daemon.la libkith_program.la \
 	libkith_host.la libkith_files.la \
-	libkith_query.la libkith_json.la libkith_fakenode.la $(fuzz_ldadd) $(PTHREAD_LIBS) $(EV_LIBS)
+	$(front_libs) libkith_fakenode.la $(fuzz_ldadd) $(PTHREAD_LIBS) $(EV_LIBS)
 EXTRA_DIST += %D%/fuzz_names.in
 
 fuzz_programs += %D%/fuzz_chain

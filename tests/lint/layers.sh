@@ -14,8 +14,10 @@
 # Tools are unquoted below: libtool sets NM to a command with an option.
 : "${top_builddir:?}" "${CC:=cc}" "${NM:=nm}" "${OBJDUMP:=objdump}"
 
-all_rooms="base wire seal core lib files directory host agent query fetch client program containers proxy daemon cli nss sim"
+all_rooms="base wire seal core lib files directory host agent codec registry api front fetch client program containers proxy daemon cli nss sim"
 pure_rooms="base wire seal core lib"
+# These turn requests into answers, without I/O.
+answer_rooms="codec registry api front"
 
 # ---- the table
 
@@ -28,13 +30,16 @@ rooms_of() {
 	core) echo base wire seal core ;;
 	lib) echo base wire seal core lib ;;
 	directory) echo base directory ;;
-	query) echo base directory query ;;
+	codec) echo base codec ;;
+	registry) echo base directory codec registry ;;
+	api) echo base directory codec registry api ;;
+	front) echo base directory codec registry api front ;;
 	files) echo base files ;;
 	host) echo base files directory host ;;
 	agent) echo base files directory host agent ;;
 	fetch) echo fetch ;;
-	daemon) echo base files directory host query program daemon ;;
-	sim) echo base directory query sim ;;
+	daemon) echo base files directory host codec registry api front program daemon ;;
+	sim) echo base directory sim ;;
 	client) echo base client ;;
 	program) echo base program ;;
 	containers) echo base client program containers ;;
@@ -57,7 +62,7 @@ doors_of() {
 	case $1 in
 	wire | files) echo kith/trust.h ;; # what an authority says of another, as a structure
 	seal | core) echo kith/kith.h kith/trust.h ;;
-	lib | directory | query | host | agent) echo 'kith/*.h' ;;
+	lib | directory | registry | api | front | host | agent) echo 'kith/*.h' ;;
 	# fetch/words.h: what it says to kith-check.
 	# nss/domains.h, message.h: it finds the names that libnss_kith takes or refuses, by the module's own rules.
 	daemon) echo 'kith/*.h' fetch/words.h nss/domains.h nss/message.h ;;
@@ -66,18 +71,17 @@ doors_of() {
 	# seal/announcement.h, hubs.h: it signs the steps of a key rotation, and hubs, as the command does.
 	sim) echo 'kith/*.h' core/node/share.h core/node/node.h wire/envelope.h seal/announcement.h seal/hubs.h ;;
 	# The RPC's words, and the writer and reader of its bytes: the archive libkith_json.
-	client) echo kith/client.h query/codec/buf.h query/codec/limits.h query/codec/out.h query/codec/tree.h ;;
-	program) echo query/codec/calls.h ;;
-	proxy) echo kith/client.h query/codec/calls.h ;;
-	containers) echo query/codec/buf.h query/codec/calls.h query/codec/fields.h ;;
+	client) echo kith/client.h codec/buf.h codec/limits.h codec/out.h codec/tree.h ;;
+	program) echo codec/calls.h ;;
+	proxy) echo kith/client.h codec/calls.h ;;
+	containers) echo codec/buf.h codec/calls.h codec/fields.h ;;
 	# hcl_read.h: the command does not send an HCL file that only configures Consul's agent.
 	# host/enrol.h: it installs a file as the agent does, verified by a member's own loader.
 	# host/bound.h, sock*.h: kith run waits for a socket, and tests its port, by the rules of kithd.
 	cli)
-		echo kith/trust.h 'query/codec/json*.h' query/codec/buf.h query/codec/calls.h \
-			query/codec/fields.h query/codec/limits.h query/codec/out.h query/codec/tree.h \
-			query/codec/hcl_read.h host/enrol.h host/bound.h host/sockaddr.h host/sockets.h \
-			host/program.h
+		echo kith/trust.h 'codec/json*.h' codec/buf.h codec/calls.h codec/fields.h codec/limits.h \
+			codec/out.h codec/tree.h codec/hcl_read.h host/enrol.h host/bound.h host/sockaddr.h \
+			host/sockets.h host/program.h
 		;;
 	esac
 }
@@ -94,10 +98,9 @@ headers_of() {
 	core) echo "$pure" uthash.h ;;
 	wire) echo "$pure" 'msgpack.h' 'msgpack/*.h' ;;
 	seal) echo "$pure" sodium.h ;;
-	query)
-		echo "$pure" config.h ctype.h errno.h stdio.h time.h uthash.h jansson.h \
-			'ldns/*.h' msgpack.h 'msgpack/*.h'
-		;;
+	codec) echo "$pure" ctype.h errno.h stdio.h jansson.h 'msgpack/*.h' ;;
+	registry | api) echo "$pure" stdio.h ;;
+	front) echo "$pure" ctype.h stdio.h 'ldns/*.h' ;;
 	files) echo '*' sodium.h uthash.h ;; # sodium.h: it reads base64
 	fetch) echo '*' 'curl/*' 'openssl/*' ;;
 	client | nss | host | agent) echo '*' ;;
@@ -127,23 +130,24 @@ symbols_of() {
 	wire) echo "^($quiet|$memory|msgpack_[a-z0-9_]+|ntoh[ls])\$" ;;
 	seal) echo "^($quiet|$memory|crypto_[a-z0-9_]+|sodium_[a-z0-9_]+|randombytes_buf_deterministic)\$" ;;
 	directory) echo "^($quiet|$memory|qsort)\$" ;;
-	query) echo . ;;
+	codec | registry | api | front) echo . ;;
 	esac
 }
 
-# Symbols that are refused although the line above admits them; $why is the reason. query turns bytes
-# into bytes: it may use the rest of C, but asks the system for nothing. (No command substitution: it
+# Symbols that are refused although the line above admits them; $why is the reason. $answer_rooms
+# may use the rest of C, but ask the system for nothing. (No command substitution: it
 # is asked hundreds of times, and a process each is what this test would spend its time on.)
 refused() {
+	case " $answer_rooms " in *" $1 "*) set -- answer "$2" ;; esac
 	case $1:$2 in
-	query:socket | query:bind | query:connect | query:listen | query:accept* | query:send | \
-		query:sendto | query:sendmsg | query:recv | query:recvfrom | query:recvmsg | \
-		query:poll | query:select | query:open* | query:read | query:write | query:close | \
-		query:fopen* | query:fread* | query:fwrite | query:fgets* | query:f?puts | \
-		query:puts | query:printf | query:__printf_chk | query:fprintf | \
-		query:__fprintf_chk | query:getenv | query:getrandom | query:getentropy | \
-		query:time | query:clock_gettime | query:gettimeofday | query:fork | query:system)
-		why="query does no I/O and has no clock; the daemon does, and hands over" ;;
+	answer:socket | answer:bind | answer:connect | answer:listen | answer:accept* | answer:send | \
+		answer:sendto | answer:sendmsg | answer:recv | answer:recvfrom | answer:recvmsg | \
+		answer:poll | answer:select | answer:open* | answer:read | answer:write | answer:close | \
+		answer:fopen* | answer:fread* | answer:fwrite | answer:fgets* | answer:f?puts | \
+		answer:puts | answer:printf | answer:__printf_chk | answer:fprintf | \
+		answer:__fprintf_chk | answer:getenv | answer:getrandom | answer:getentropy | \
+		answer:time | answer:clock_gettime | answer:gettimeofday | answer:fork | answer:system)
+		why="it does no I/O and has no clock; the daemon does, and hands over" ;;
 	wire:msgpack_unpack | wire:msgpack_unpack_next | wire:msgpack_unpacker_*)
 		why="it sizes arrays before their items are seen; use wire/mp.h" ;;
 	seal:crypto_*seed_keypair) return 1 ;;
@@ -306,15 +310,15 @@ tag_faults() { # SRC
 }
 silent "core shares no struct tag with another module" tag_faults "$top_srcdir/src"
 
-# ldns is the DNS's alone: an archive of its own, so that nothing else of query needs it.
+# ldns is the DNS's alone: an archive of its own, so that nothing else of front needs it.
 ldns_faults() { # SRC
-	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*<ldns/' "$1/query" |
+	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*<ldns/' "$1/front" |
 		grep -v '/dns[^/]*$' |
-		sed "s|.*|& includes ldns, which only query's dns*.[ch] may|"
+		sed "s|.*|& includes ldns, which only front's dns*.[ch] may|"
 }
-silent "query includes ldns for the DNS only" ldns_faults "$top_srcdir/src"
+silent "front includes ldns for the DNS only" ldns_faults "$top_srcdir/src"
 if [ -f "$top_builddir/.libs/libkith_dns.a" ] && [ -z "$SANITIZER" ]; then
-	silent "the DNS does no I/O" symbol_faults query "$top_builddir/.libs/libkith_dns.a"
+	silent "the DNS does no I/O" symbol_faults front "$top_builddir/.libs/libkith_dns.a"
 fi
 needs_ldns() { $OBJDUMP -p "$1" 2>/dev/null | grep 'NEEDED.*libldns'; }
 for program in "$top_builddir/.libs/kith" "$top_builddir/kith" "$top_builddir/.libs/libkith.so"; do
@@ -338,16 +342,17 @@ silent "only core/mesh reads the state of the mesh" mesh_faults "$top_srcdir/src
 
 # jansson is HTTP's alone, likewise.
 jansson_faults() { # SRC
-	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*<jansson' "$1/query" |
+	grep -rl --include='*.[ch]' '#[[:space:]]*include[[:space:]]*<jansson' "$1/codec" |
 		grep -v '/json_read\.c$' |
-		sed "s|.*|& includes jansson, which only query/codec/json_read.c may|"
+		sed "s|.*|& includes jansson, which only codec/json_read.c may|"
 }
-silent "query includes jansson for bodies only" jansson_faults "$top_srcdir/src"
+silent "codec includes jansson for bodies only" jansson_faults "$top_srcdir/src"
 if [ -f "$top_builddir/.libs/libkith_http.a" ] && [ -z "$SANITIZER" ]; then
-	silent "HTTP does no I/O" symbol_faults query "$top_builddir/.libs/libkith_http.a"
+	silent "HTTP does no I/O" symbol_faults front "$top_builddir/.libs/libkith_http.a" \
+		"$top_builddir/.libs/libkith_json_read.a"
 fi
 
-for room in $pure_rooms directory query; do
+for room in $pure_rooms directory $answer_rooms; do
 	archive=$top_builddir/.libs/libkith_$room.a
 	if [ -n "$SANITIZER" ]; then
 		skip "$room uses only what it may" "by design: a sanitizer adds symbols of its own"
@@ -355,7 +360,8 @@ for room in $pure_rooms directory query; do
 		not_ok "$room has an archive at $archive"
 	else
 		silent "$room uses only what it may" symbol_faults "$room" "$archive"
-		[ "$room" = query ] || silent "$room has no writable global" global_faults "$archive"
+		case " $answer_rooms " in *" $room "*) continue ;; esac
+		silent "$room has no writable global" global_faults "$archive"
 	fi
 done
 
@@ -411,23 +417,23 @@ mutant wire decoder <<'C'
 int msgpack_unpack_next(void *, const char *, unsigned long, unsigned long *);
 int wire_read(void *p); int wire_read(void *p) { return msgpack_unpack_next(p, "", 0, 0); }
 C
-mutant query asks <<'C'
+mutant api asks <<'C'
 int open(const char *, int, ...);
-int query_open(void); int query_open(void) { return open("/", 0); }
+int api_open(void); int api_open(void) { return open("/", 0); }
 C
 mutant directory upward <<'C'
-#include "query/services/offers.h"
+#include "registry/offers.h"
 const void *directory_first(void); const void *directory_first(void) { return kith_offers_at(0, 0); }
 C
 mutant core counter <<'C'
 static int calls;
 int core_count(void); int core_count(void) { return ++calls; }
 C
-mkdir -p "$tmp/src/query/front/rpc"
-printf '#include <ldns/packet.h>\n' >"$tmp/src/query/front/rpc/conn.c"
+mkdir -p "$tmp/src/front/rpc"
+printf '#include <ldns/packet.h>\n' >"$tmp/src/front/rpc/conn.c"
 mkdir -p "$tmp/src/sim/world"
 printf '#include "core/node/node.h"\n' >"$tmp/src/sim/world/checker.c"
-cp "$tmp/src/query/front/rpc/conn.c" "$tmp/src/query/dns_more.c"
+cp "$tmp/src/front/rpc/conn.c" "$tmp/src/front/dns_more.c"
 mkdir -p "$tmp/src/base"
 printf '#include "core/node/node.h"\n' >"$tmp/src/base/up.c"
 printf '#include <string.h>\n#include "base/late.h"\n' >"$tmp/src/base/late.c"
@@ -435,9 +441,9 @@ printf '#include <string.h>\n#include "base/late.h"\n' >"$tmp/src/base/late.c"
 printf '%s\n' 'int core_fine(const char *, const char *);' '#include <string.h>' \
 	'int core_fine(const char *a, const char *b) { return strcmp(a, b); }' | mutant core fine
 
-echo 'struct kith_twin {' | tee "$tmp/src/core/twin.h" >"$tmp/src/query/twin.h"
+echo 'struct kith_twin {' | tee "$tmp/src/core/twin.h" >"$tmp/src/api/twin.h"
 loud "a struct tag with two meanings is caught" tag_faults "$tmp/src"
-loud "a query that includes ldns elsewhere is caught" ldns_faults "$tmp/src"
+loud "a front end that includes ldns elsewhere is caught" ldns_faults "$tmp/src"
 echo 'return n->mesh->is_hub;' >"$tmp/src/core/peek.h"
 loud "a file that reads the state of the mesh is caught" mesh_faults "$tmp/src"
 loud "a checker that looks into the node is caught" inside_faults "$tmp/src"
@@ -449,9 +455,9 @@ loud "a core that draws entropy is caught" symbol_faults core "$tmp/entropy.o"
 loud "a seal that draws entropy is caught" symbol_faults seal "$tmp/entropy2.o"
 loud "a seal that makes keys from entropy is caught" symbol_faults seal "$tmp/keypair.o"
 loud "a wire that uses the allocating decoder is caught" symbol_faults wire "$tmp/decoder.o"
-loud "a query that opens a file is caught" symbol_faults query "$tmp/asks.o"
-loud "a directory that uses query is caught by its include" include_faults directory "$tmp/src"
-loud "a directory that uses query is caught by its symbol" symbol_faults directory "$tmp/upward.o"
+loud "a call that opens a file is caught" symbol_faults api "$tmp/asks.o"
+loud "a directory that uses the registry is caught by its include" include_faults directory "$tmp/src"
+loud "a directory that uses the registry is caught by its symbol" symbol_faults directory "$tmp/upward.o"
 loud "a core with a static counter is caught" global_faults "$tmp/counter.o"
 loud "a base that includes core is caught" include_faults base "$tmp/src"
 loud "a header that comes late is caught" order_faults base "$tmp/src"

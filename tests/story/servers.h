@@ -16,8 +16,8 @@
 #include "directory/claims.h"
 #include "directory/grade.h"
 #include "directory/meta.h"
-#include "query/services/claim.h"
-#include "query/services/meta_write.h"
+#include "registry/claim.h"
+#include "registry/meta_write.h"
 #include "sim/world/process.h"
 
 #include <stdio.h>

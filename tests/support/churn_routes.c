@@ -2,11 +2,11 @@
 /* The routes that a client can watch, and the churn under which their cost is measured. */
 #include "support/churn_world.h"
 
+#include "api/state/feed.h"
 #include "base/bytes.h"
 #include "base/text.h"
 #include "directory/review.h"
-#include "query/front/consul/consul_shape.h"
-#include "query/state/feed.h"
+#include "front/consul/consul_shape.h"
 
 #include <stdio.h>
 

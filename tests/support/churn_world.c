@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 #include "support/churn_world.h"
 
+#include "api/state/changes.h"
 #include "base/mem.h"
-#include "query/front/consul/consul.h"
-#include "query/services/offers.h"
-#include "query/state/changes.h"
+#include "front/consul/consul.h"
+#include "registry/offers.h"
 
 #include <stdlib.h>
 

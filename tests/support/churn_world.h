@@ -3,9 +3,9 @@
 #ifndef KITH_TEST_CHURN_WORLD_H
 #define KITH_TEST_CHURN_WORLD_H
 
+#include "api/calls/app.h"
 #include "directory/failover.h"
-#include "query/calls/app.h"
-#include "query/front/http/http.h"
+#include "front/http/http.h"
 #include "unit/core/core_services.h"
 
 struct churn_world {

@@ -7,7 +7,7 @@
 #ifndef KITH_TEST_DNS_WORLD_H
 #define KITH_TEST_DNS_WORLD_H
 
-#include "query/front/dns/dns.h"
+#include "front/dns/dns.h"
 #include "sim/common/alloc_fail.h"
 #include "support/dns_client.h"
 #include "support/fake_node.h"

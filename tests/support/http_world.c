@@ -2,7 +2,7 @@
 #include "support/http_world.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/front/consul/consul.h"
+#include "front/consul/consul.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #ifndef KITH_TEST_HTTP_WORLD_H
 #define KITH_TEST_HTTP_WORLD_H
 
-#include "query/front/http/http.h"
+#include "front/http/http.h"
 #include "support/rpc_world.h"
 
 struct http_world {

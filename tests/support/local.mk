@@ -46,7 +46,7 @@ libkith_churn_la_SOURCES = \
 	%D%/churn_routes.c \
 	%D%/churn_world.c \
 	%D%/churn_world.h
-churn_ldadd = libkith_churn.la $(http_libs) libkith_query.la libkith_json.la $(core_ldadd)
+churn_ldadd = libkith_churn.la $(http_libs) $(front_libs) $(core_ldadd)
 endif
 
 # No check_PROGRAMS: check-tiers builds only those that are tests.

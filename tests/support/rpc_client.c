@@ -2,7 +2,7 @@
 #include "support/rpc_client.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "query/codec/json.h"
+#include "codec/json.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

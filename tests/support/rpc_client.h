@@ -10,7 +10,7 @@
 #ifndef KITH_TEST_RPC_CLIENT_H
 #define KITH_TEST_RPC_CLIENT_H
 
-#include "query/codec/buf.h"
+#include "codec/buf.h"
 #include "support/rpc_world.h"
 
 /* Text with ' for " to msgpack at the end of `out`; a mistake in it aborts. {} [] '' integers true

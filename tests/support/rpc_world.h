@@ -6,11 +6,11 @@
 #ifndef KITH_TEST_RPC_WORLD_H
 #define KITH_TEST_RPC_WORLD_H
 
+#include "api/calls/app.h"
+#include "api/request/wait.h"
 #include "directory/directory.h"
-#include "query/calls/app.h"
-#include "query/front/rpc/rpc.h"
-#include "query/request/wait.h"
-#include "query/services/offers.h"
+#include "front/rpc/rpc.h"
+#include "registry/offers.h"
 #include "support/fake_node.h"
 
 enum { RPC_JOIN_TEXTS = 8, RPC_LOG_MAX = 4096 };

@@ -34,7 +34,7 @@ def names_in(path, pattern):
 
 def find_faults():
     operations = (names_in("src/cli/verbs/verb.h", r"^\tX\((\w+)") |
-                  names_in("src/query/calls/table.c", r'ROW\("([\w-]+)",\s+CHANGE\b'))
+                  names_in("src/api/calls/table.c", r'ROW\("([\w-]+)",\s+CHANGE\b'))
     swept = {row.step.split()[0] for row in ROWS if isinstance(row.step, str)}
     swept.update(name for row in ROWS for name in row.covers.split())
     excused = set(" ".join(NEEDS_NO_ROW.values()).split())

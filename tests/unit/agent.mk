@@ -4,7 +4,7 @@ unit_tests += %D%/agent/test_agent
 tests_unit_agent_test_agent_LDADD = $(agent_libs) $(LDADD) $(PTHREAD_LIBS)
 
 unit_tests += %D%/agent/test_agent_pick
-tests_unit_agent_test_agent_pick_LDADD = libkith_agent.la $(query_ldadd) $(PTHREAD_LIBS)
+tests_unit_agent_test_agent_pick_LDADD = libkith_agent.la $(front_ldadd) $(PTHREAD_LIBS)
 
 if HAVE_HTTP
 unit_tests += %D%/agent/test_agent_candidates

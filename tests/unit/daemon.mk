@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 
 daemon_test_ldadd = libkith_daemon.la libkith_program.la libkith_host.la libkith_nss.la \
-	libkith_files.la $(dns_libs) libkith_query.la libkith_json.la $(LDADD) \
+	libkith_files.la $(dns_libs) $(front_libs) $(LDADD) \
 	$(EV_LIBS) $(RESOLV_LIBS) $(PTHREAD_LIBS)
 
 if HAVE_DNS
@@ -24,7 +24,7 @@ unit_tests += \
 
 tests_unit_daemon_test_daemon_network_problems_LDADD = libkith_daemon.la libkith_program.la \
 	libkith_host.la \
-	$(query_ldadd) $(PTHREAD_LIBS)
+	$(front_ldadd) $(PTHREAD_LIBS)
 tests_unit_daemon_test_daemon_journal_LDADD = libkith_support.la $(daemon_libs) $(CMOCKA_LIBS)
 tests_unit_daemon_test_daemon_stored_LDADD = libkith_support.la $(daemon_libs) $(CMOCKA_LIBS)
 tests_unit_daemon_config_test_daemon_args_LDADD = $(daemon_test_ldadd)

@@ -11,11 +11,11 @@ unit_tests += \
 
 EXTRA_DIST += %D%/directory/churn_fixture.h %D%/directory/closed_fixture.h %D%/directory/grade_fixture.h
 
-tests_unit_directory_test_directory_directory_LDADD = $(query_ldadd)
-tests_unit_directory_test_directory_incremental_LDADD = libkith_query.la libkith_json.la $(core_ldadd)
-tests_unit_directory_test_directory_names_LDADD = $(query_ldadd)
-tests_unit_directory_test_directory_ranked_LDADD = $(query_ldadd)
-tests_unit_directory_test_directory_routing_LDADD = $(query_ldadd)
+tests_unit_directory_test_directory_directory_LDADD = $(front_ldadd)
+tests_unit_directory_test_directory_incremental_LDADD = $(front_libs) $(core_ldadd)
+tests_unit_directory_test_directory_names_LDADD = $(front_ldadd)
+tests_unit_directory_test_directory_ranked_LDADD = $(front_ldadd)
+tests_unit_directory_test_directory_routing_LDADD = $(front_ldadd)
 
 if HAVE_DNS
 if HAVE_HTTP

@@ -10,11 +10,11 @@ tests_unit_host_test_host_tcp_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_clock_now,
 	-Wl,--wrap=kith_node_stream -Wl,--wrap=kith_node_stream_data -Wl,--wrap=kith_netwatch_connected
 
 unit_tests += %D%/host/test_host_forget
-tests_unit_host_test_host_forget_LDADD = libkith_host.la $(query_ldadd)
+tests_unit_host_test_host_forget_LDADD = libkith_host.la $(front_ldadd)
 tests_unit_host_test_host_forget_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_node_user_event_next
 
 unit_tests += %D%/host/test_host_home
-tests_unit_host_test_host_home_LDADD = libkith_host.la libkith_files.la $(query_ldadd) $(host_ldadd)
+tests_unit_host_test_host_home_LDADD = libkith_host.la libkith_files.la $(front_ldadd) $(host_ldadd)
 tests_unit_host_test_host_home_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kith_netwatch_ipv4 \
 	-Wl,--wrap=kith_netwatch_is_local,--wrap=kith_saver_run
 

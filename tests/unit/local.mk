@@ -9,7 +9,7 @@
 # (LDADD below). Only a test that needs more sets tests_unit_<folder>_test_<room>_<file>_LDADD, starting
 # with $(LDADD). One cmocka group a program: TAP takes one plan.
 
-LDADD = libkith_support.la libkith_sim.la libkith_query.la libkith_json.la $(room_libs) \
+LDADD = libkith_support.la libkith_sim.la $(front_libs) $(room_libs) \
 	$(CMOCKA_LIBS) $(SODIUM_LIBS) $(MSGPACK_LIBS)
 
 unit_tests =
@@ -23,7 +23,10 @@ include %D%/files.mk
 include %D%/host.mk
 include %D%/agent.mk
 include %D%/nss.mk
-include %D%/query.mk
+include %D%/codec.mk
+include %D%/registry.mk
+include %D%/api.mk
+include %D%/front.mk
 include %D%/directory.mk
 include %D%/daemon.mk
 include %D%/cli.mk

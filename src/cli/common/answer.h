@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * cli/common/answer.h: the one JSON document on standard output, written with query's writer. It is
+ * cli/common/answer.h: the one JSON document on standard output, written with codec's writer. It is
  * printed when it is complete, so a failure on the way leaves no half of it.
  */
 #ifndef KITH_CLI_ANSWER_H
@@ -8,7 +8,7 @@
 
 #include "cli/common/cli.h"
 #include "client/reply.h"
-#include "query/codec/json.h"
+#include "codec/json.h"
 
 struct kith_answer {
 	struct kith_buf buf;

@@ -12,7 +12,7 @@
 #define KITH_CLI_CLI_H
 
 #include "client/exchange.h"
-#include "query/codec/calls.h"
+#include "codec/calls.h"
 
 #include <kith/types.h>
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #ifndef KITH_CLI_CHANNELS_H
 #define KITH_CLI_CHANNELS_H
 
-#include "query/codec/buf.h"
+#include "codec/buf.h"
 
 /* Its first byte occurs only once, which keeps the search for it simple. */
 #define KITH_CHANNELS_GREETING "\001kith-remote 1\n"

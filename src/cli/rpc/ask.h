@@ -69,7 +69,7 @@ void kith_ask_warn(struct kith_cli *c, const struct kith_reply *r);
  * only rows, so the lines then go to stderr. */
 void kith_print_omitted_addrs(struct kith_cli *c, struct kith_reply *r, struct kith_value map,
 			      const char *label);
-/* Where a SERVICE is (query/codec/calls.h): "10.0.0.5:8080", "[fd00::5]:8080", "web.example.org"; all of its
+/* Where a SERVICE is (codec/calls.h): "10.0.0.5:8080", "[fd00::5]:8080", "web.example.org"; all of its
  * addresses, or the first. */
 const char *kith_service_place(struct kith_reply *r, struct kith_value s, bool all);
 

@@ -7,7 +7,7 @@
 #define KITH_CLI_DEFINE_H
 
 #include "cli/common/args.h"
-#include "query/codec/fields.h"
+#include "codec/fields.h"
 
 /* Rows of a verb's flags, each followed by a comma. */
 #define KITH_DEFINE_FLAGS KITH_FIELDS(KITH_DEFINE_FLAG)

@@ -5,8 +5,8 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/rpc/change.h"
-#include "query/codec/fields.h"
-#include "query/codec/hcl_read.h"
+#include "codec/fields.h"
+#include "codec/hcl_read.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 #include "cli/rpc/undo.h"
 
 #include "base/shell.h"
-#include "query/codec/limits.h"
+#include "codec/limits.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 #include "fetch/words.h"
 #include "host/program.h"
 #include "host/clock.h"
-#include "query/services/check_codes.h"
+#include "registry/check_codes.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

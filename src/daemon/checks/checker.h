@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/checks/checker.h: makes the checks that are due (query/services/checks.h), each kind in its
+ * daemon/checks/checker.h: makes the checks that are due (registry/checks.h), each kind in its
  * own way:
  *
  *	check_tcp.c    a connection, in the loop
@@ -16,7 +16,7 @@
 
 #include "base/list.h"
 #include "daemon/runtime/host.h"
-#include "query/services/checks.h"
+#include "registry/checks.h"
 #include <ev.h>
 #include <sys/types.h>
 

@@ -3,12 +3,12 @@
  * daemon/checks/life.h: looks for a sign of life of another machine, with a TCP connection.
  *
  * Any reply counts, also a refusal, because the service may use only UDP.
- * query/services/offers_sockets.c decides when to look, and what silence means.
+ * registry/offers_sockets.c decides when to look, and what silence means.
  */
 #ifndef KITH_DAEMON_LIFE_H
 #define KITH_DAEMON_LIFE_H
 
-#include "query/services/offers.h"
+#include "registry/offers.h"
 #include <ev.h>
 
 enum { KITH_LIFE_TESTS_MAX = 16 };

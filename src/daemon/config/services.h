@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * daemon/config/services.h: the [service.NAME] sections as definitions of query/services/definition.h,
+ * daemon/config/services.h: the [service.NAME] sections as definitions of registry/definition.h,
  * by the way that those of a client take: a map as kith.register wants it, read by the same judge.
  */
 #ifndef KITH_DAEMON_SERVICES_H
 #define KITH_DAEMON_SERVICES_H
 
 #include "daemon/config/conf.h"
-#include "query/services/definition.h"
+#include "registry/definition.h"
 
 /* Zero it to start. */
 struct kith_services {

@@ -11,11 +11,11 @@
 #ifndef KITH_DAEMON_CHAOS_H
 #define KITH_DAEMON_CHAOS_H
 
+#include "api/state/host.h"
 #include "base/list.h"
 #include "base/rng.h"
 #include "daemon/net/listen.h"
 #include "daemon/runtime/host.h"
-#include "query/state/host.h"
 
 #include <ev.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * daemon/net/control.h: the sockets of the RPC: the unix socket for kith, and, if configured, the
- * application socket and Serf's TCP listener. Bytes go to query/front/rpc/rpc.h's server and back; nothing
+ * application socket and Serf's TCP listener. Bytes go to front/rpc/rpc.h's server and back; nothing
  * is understood here.
  */
 #ifndef KITH_DAEMON_CONTROL_H
@@ -10,7 +10,7 @@
 #include "daemon/config/conf.h"
 #include "daemon/net/grants.h"
 #include "daemon/runtime/host.h"
-#include "query/front/rpc/rpc.h"
+#include "front/rpc/rpc.h"
 
 struct kith_control;
 

@@ -3,7 +3,7 @@
  * daemon/net/descriptors.h: the shares of the descriptor limit for HTTP and DNS.
  *
  * RPC connections have no share, because a low limit must still admit a few hundred; see
- * query/codec/limits.h. kith_tcp_accept() keeps a reserve from all accepted connections.
+ * codec/limits.h. kith_tcp_accept() keeps a reserve from all accepted connections.
  */
 #ifndef KITH_DAEMON_DESCRIPTORS_H
 #define KITH_DAEMON_DESCRIPTORS_H

@@ -6,7 +6,7 @@
 #include "daemon/net/resolve.h"
 #include "host/clock.h"
 #include "host/lookup.h"
-#include "query/front/dns/dns_forward.h"
+#include "front/dns/dns_forward.h"
 
 #include <ev.h>
 #include <stdio.h>

@@ -2,14 +2,14 @@
 /*
  * daemon/net/dns_cache.h: caches the addresses of the outside host names in the service catalogue.
  * Only a query starts a lookup, and a name has one lookup at a time.
- * "Host names" in query/front/dns/README.md has the rules.
+ * "Host names" in front/dns/README.md has the rules.
  */
 #ifndef KITH_DAEMON_DNS_CACHE_H
 #define KITH_DAEMON_DNS_CACHE_H
 
 #include "daemon/net/dns_forward.h"
 #include "daemon/runtime/host.h"
-#include "query/front/dns/dns.h"
+#include "front/dns/dns.h"
 
 struct kith_dns_cache;
 

@@ -4,8 +4,8 @@
 #include "daemon/net/descriptors.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
-#include "query/front/dns/dns.h"
-#include "query/front/dns/dns_forward.h"
+#include "front/dns/dns.h"
+#include "front/dns/dns_forward.h"
 
 #include <errno.h>
 #include <ev.h>

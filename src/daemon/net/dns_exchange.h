@@ -17,7 +17,7 @@ struct ev_loop;
 struct kith_dns_exchange;
 
 struct kith_dns_request {
-	struct kith_bytes query; /* see query/front/dns/dns_forward.h; copied */
+	struct kith_bytes query; /* see front/dns/dns_forward.h; copied */
 	struct kith_addr server;
 	bool is_tcp;
 	double timeout_s;

@@ -6,8 +6,8 @@
 #include "daemon/config/forwards.h"
 #include "daemon/net/descriptors.h"
 #include "daemon/net/dns_race.h"
-#include "query/front/dns/dns_forward.h"
-#include "query/state/problems.h"
+#include "front/dns/dns_forward.h"
+#include "api/state/problems.h"
 
 #include <resolv.h>
 #include <stdlib.h>

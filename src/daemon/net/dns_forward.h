@@ -8,7 +8,7 @@
 
 #include "daemon/config/conf.h"
 #include "daemon/runtime/host.h"
-#include "query/front/dns/dns.h"
+#include "front/dns/dns.h"
 
 struct kith_dns_forwarder;
 

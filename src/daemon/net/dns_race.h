@@ -15,7 +15,7 @@
 
 #include "daemon/config/options.h"
 #include "daemon/net/dns_upstream.h"
-#include "query/front/dns/dns_forward.h"
+#include "front/dns/dns_forward.h"
 
 struct kith_dns_servers {
 	struct kith_dns_upstream all[KITH_DNS_FORWARD_MAX];

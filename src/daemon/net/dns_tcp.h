@@ -11,7 +11,7 @@
 #include "daemon/runtime/host.h"
 #include "daemon/net/dns_forward.h"
 #include "daemon/net/listen.h"
-#include "query/front/dns/dns.h"
+#include "front/dns/dns.h"
 
 struct kith_dns_tcp;
 

@@ -6,7 +6,7 @@
 #include "base/time.h"
 #include "directory/directory.h"
 #include "host/clock.h"
-#include "query/front/dns/dns_forward.h"
+#include "front/dns/dns_forward.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -17,7 +17,7 @@
 
 #include "daemon/net/dns_exchange.h"
 #include "daemon/runtime/host.h"
-#include "query/front/dns/dns_forward.h"
+#include "front/dns/dns_forward.h"
 
 #include <ev.h>
 

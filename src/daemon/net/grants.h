@@ -6,8 +6,8 @@
 #ifndef KITH_DAEMON_GRANTS_H
 #define KITH_DAEMON_GRANTS_H
 
+#include "api/state/host.h"
 #include "daemon/config/conf.h"
-#include "query/state/host.h"
 #include <sys/types.h>
 
 struct kith_grant {

@@ -10,8 +10,8 @@
 #include "daemon/net/keepalive.h"
 #include "host/clock.h"
 #include "host/sockaddr.h"
-#include "query/front/consul/consul.h"
-#include "query/codec/limits.h"
+#include "front/consul/consul.h"
+#include "codec/limits.h"
 #include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>

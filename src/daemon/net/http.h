@@ -2,7 +2,7 @@
 /*
  * daemon/net/http.h: the sockets of HTTP: the unix sockets beside the one for kith, and TCP where
  * http.listen says so. libmicrohttpd reads requests and writes answers within our loop, without a
- * thread; what is answered is query/front/http/http.h's.
+ * thread; what is answered is front/http/http.h's.
  *
  *	accept --libmicrohttpd--> a complete request --kith_http_ask()--> an answer at once, or else the
  *	connection sleeps until kith_httpd_flush() finds it at the end of a turn
@@ -15,7 +15,7 @@
 #include "daemon/runtime/host.h"
 #include "daemon/net/grants.h"
 #include "daemon/net/listen.h"
-#include "query/front/http/http.h"
+#include "front/http/http.h"
 
 /* Listening sockets, opened before the node exists. */
 struct kith_http_sockets {

@@ -5,7 +5,7 @@
 #include "daemon/net/control.h"
 #include "daemon/net/descriptors.h"
 #include "host/clock.h"
-#include "query/front/http/http.h"
+#include "front/http/http.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
 
 #include "base/list.h"
 #include "daemon/runtime/host.h"
-#include "query/state/host.h"
-#include "query/front/http/http.h"
+#include "api/state/host.h"
+#include "front/http/http.h"
 #include <ev.h>
 
 enum {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "daemon/net/http_head.h"
-#include "query/codec/limits.h"
+#include "codec/limits.h"
 
 #include <stdio.h>
 #include <stdlib.h>

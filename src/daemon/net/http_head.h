@@ -3,7 +3,7 @@
 #ifndef KITH_DAEMON_HTTP_HEAD_H
 #define KITH_DAEMON_HTTP_HEAD_H
 
-#include "query/front/http/http.h"
+#include "front/http/http.h"
 #include <microhttpd.h>
 
 /* Queues an error if the head is too large, or if a proxy could read it differently (RFC

@@ -3,7 +3,7 @@
 #include "daemon/net/http.h"
 #include "daemon/net/held.h"
 #include "daemon/net/local.h"
-#include "query/front/consul/consul.h"
+#include "front/consul/consul.h"
 #include <errno.h>
 #include <microhttpd.h>
 #include <stdio.h>

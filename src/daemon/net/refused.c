@@ -2,7 +2,7 @@
 #include "daemon/net/refused.h"
 
 #include "base/mem.h"
-#include "query/codec/out.h"
+#include "codec/out.h"
 
 #include <stdio.h>
 #include <sys/socket.h>

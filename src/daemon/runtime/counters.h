@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * daemon/runtime/counters.h: what the daemon itself counts, for `kith stats` and the metrics
- * (query/state/host.h). What the system has is read anew for each walk: kith_counters_look(), then
+ * (api/state/host.h). What the system has is read anew for each walk: kith_counters_look(), then
  * the rows one by one.
  */
 #ifndef KITH_DAEMON_COUNTERS_H
 #define KITH_DAEMON_COUNTERS_H
 
-#include "query/state/host.h"
+#include "api/state/host.h"
 
 /* Of this host. Columns and kinds as in kith/stats.h. */
 #define KITH_HOST_COUNTERS(X, NOW) \

@@ -4,9 +4,9 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "codec/digest.h"
 #include "daemon/runtime/journal_file.h"
 #include "host/clock.h"
-#include "query/codec/digest.h"
 
 #include <errno.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef KITH_DAEMON_JOURNAL_LATEST_H
 #define KITH_DAEMON_JOURNAL_LATEST_H
 
-#include "query/codec/buf.h"
+#include "codec/buf.h"
 
 /* Adds those entries to `lines`; as removals, if their member has left or was revoked since.
  * Nothing may write the files meanwhile. Returns 0 or errno. */

@@ -136,7 +136,7 @@ def send(host, request, timeout_s):
 def changing_calls(host):
     """Returns {call: its HTTP route, or None}. A route without a call, as Consul's, is its own name."""
     found = {}
-    for table in SOURCE.glob("src/query/**/table.c"):
+    for table in SOURCE / "src/api/calls/table.c", SOURCE / "src/front/serf/table.c":
         for name in re.findall(r'ROW\("([\w.-]+)",\s*CHANGE\b', table.read_text()):
             found[("kith." if table.parent.name == "calls" else "") + name] = None
     for path, methods in get(host, "openapi.json")["paths"].items():

@@ -2,7 +2,7 @@
 /* Gives random clusters to kith_agent_pick() and to kithd's call kith.pick. */
 #include "agent/agent.h"
 #include "base/bytes.h"
-#include "query/services/checks.h"
+#include "registry/checks.h"
 #include "support/rpc_client.h"
 #include <stdio.h>
 #include <stdlib.h>

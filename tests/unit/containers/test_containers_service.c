@@ -3,7 +3,7 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/mem.h"
-#include "query/codec/json.h"
+#include "codec/json.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,9 +5,9 @@
 
 #include "support/churn_world.h"
 
+#include "api/state/changes.h"
 #include "base/mem.h"
-#include "query/front/dns/dns_answer.h"
-#include "query/state/changes.h"
+#include "front/dns/dns_answer.h"
 #include "sim/world/cluster.h"
 #include "support/dns_client.h"
 

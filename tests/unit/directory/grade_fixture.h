@@ -6,10 +6,10 @@
 #ifndef KITH_TEST_GRADE_FIXTURE_H
 #define KITH_TEST_GRADE_FIXTURE_H
 
+#include "api/state/changes.h"
 #include "directory/directory_in.h"
 #include "directory/failover.h"
-#include "query/front/dns/dns.h"
-#include "query/state/changes.h"
+#include "front/dns/dns.h"
 #include "support/dns_client.h"
 #include "support/http_world.h"
 #include <setjmp.h>

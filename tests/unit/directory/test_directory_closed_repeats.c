@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* When a port that has worked gets another test. Host 1 has the primary, and the others replicas. */
-#include "query/state/feed.h"
+#include "api/state/feed.h"
 #include "unit/directory/closed_fixture.h"
 
 static struct kith_feed *feed;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* answers.private-zones. The local host and n1 are in zone a, and n4 is in zone b. */
-#include "query/codec/json.h"
-#include "query/state/omissions.h"
+#include "api/state/omissions.h"
+#include "codec/json.h"
 #include "unit/directory/grade_fixture.h"
 
 #define PRIVATE "10.1.0.4"

@@ -6,8 +6,8 @@
  */
 #include "unit/directory/churn_fixture.h"
 
+#include "codec/digest.h"
 #include "directory/tally.h"
-#include "query/codec/digest.h"
 
 enum { SEEDS = 3, STEPS = 600, FILTERS = 90, ASKED = 12, HOSTS = 40, PER_HOST = 5, MANY = 1000 };
 

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include "base/mem.h"
-#include "query/codec/out.h"
+#include "codec/out.h"
 #include "support/tmpdir.h"
 #include <signal.h>
 #include <string.h>
