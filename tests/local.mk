@@ -50,8 +50,7 @@ include %D%/cli/local.mk
 include %D%/sim/local.mk
 include %D%/model/local.mk
 include %D%/sweep/local.mk
-include %D%/daemon/local.mk
-include %D%/lab/local.mk
+include %D%/system/local.mk
 include %D%/install/local.mk
 include %D%/lint/local.mk
 
@@ -62,10 +61,12 @@ check_PROGRAMS += $(slow_programs) $(ci_programs) $(quick_programs)
 TESTS += $(slow_programs) $(ci_programs) $(quick_programs)
 endif
 
-# make check-tiers and make distcheck-tiers run the tests of TIERS. ONLY and OMIT name folders of tests/.
+# make check-tiers and make distcheck-tiers run the tests of TIERS. ONLY and OMIT name folders of tests/,
+# such as unit or system/mesh. The word lab stands for the case_*.py of every subject.
 TIERS = quick
 ONLY = .*
 OMIT =
+as_pattern = sed 's,  *,|,g; s,lab,system/.*/case_.*,; s,.*,^tests/(&)(/|$$),'
 
 # Prints those tests. The scripts come first, so that the programs run while the scripts wait.
 choose_tests = \
@@ -76,8 +77,7 @@ choose_tests = \
 		slow) printf '%s\n' $(slow_scripts) $(slow_programs) ;; \
 		*) echo "'$$tier' is not a tier: use quick, ci or slow" >&2 ;; \
 		esac; \
-	done | grep -E "^tests/($$(echo '$(ONLY)' | tr ' ' '|'))/" | \
-		grep -vE "^tests/($$(echo '$(OMIT)' | tr ' ' '|'))/"
+	done | grep -E "$$(echo '$(ONLY)' | $(as_pattern))" | grep -vE "$$(echo '$(OMIT)' | $(as_pattern))"
 
 # The driver writes in blocks that end within a line, so parallel tests would tear each other's results.
 check-tiers distcheck-tiers:

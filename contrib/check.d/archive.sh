@@ -104,7 +104,7 @@ power_off() {
 }
 is_down() { ! on "$1" 'pgrep -x kithd'; }
 example() { need "$host: $(printf %s "$2" | tr -s '\n ' ' ')" on "$host" "$2"; }
-examples() { python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/$1" "$2"; }
+examples() { python3 -B "$top_srcdir/tests/support/examples.py" "$top_srcdir/man/$1" "$2"; }
 
 # spared HOST NAME SCRIPT PATTERN [STATUS]: once the script has written $conf, an upgrade spares kithd.
 spared() {

@@ -8,7 +8,7 @@ if [ "${1-}" != inside ]; then
 	echo '1..0 # SKIP only root can mount a file system'
 	exit 0
 fi
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 : "${tmp:?}"
 PATH=$PATH:/usr/sbin:/sbin
 needs_tools "a host restarts on a full Btrfs" mkfs.btrfs

@@ -9,4 +9,4 @@ build=$top_srcdir/build-check-clang
 mkdir -p "$build" && cd "$build" || exit 99
 "$top_srcdir/configure" -q CC=clang-22 --enable-werror CFLAGS=-O2 || exit 1
 make -j"$jobs" || exit 1
-make -j"$jobs" check-short OMIT=lab && make -j"$jobs" check-tiers TIERS=slow ONLY='cli daemon'
+make -j"$jobs" check-short OMIT=lab && make -j"$jobs" check-tiers TIERS=slow ONLY='cli system' OMIT=lab

@@ -6,6 +6,6 @@
 # the PATH.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
-make -C "$top_builddir" tests/lab/switch tests/api/router || exit 99
-python3 -B "$top_srcdir/tests/lab/case_alone.py" --other-port --closed-s 60 || exit
-exec python3 -B "$top_srcdir/tests/lab/case_alone.py" --closed-s 600
+make -C "$top_builddir" tests/support/switch tests/api/router || exit 99
+python3 -B "$top_srcdir/tests/system/answers/case_alone.py" --other-port --closed-s 60 || exit
+exec python3 -B "$top_srcdir/tests/system/answers/case_alone.py" --closed-s 600

@@ -38,6 +38,6 @@ unpack() (
 
 [ -d "$directory/gocode" ] || unpack || exit 99
 GOPATH=$directory/gocode GO111MODULE=off CGO_ENABLED=0 GOTOOLCHAIN=local \
-	go build -o "$directory/caller" "$top_srcdir/tests/lab/consul_caller.go" || exit 99
-make -C "$top_builddir" tests/lab/switch || exit 99
-CONSUL_CALLER=$directory/caller python3 -B "$top_srcdir/tests/lab/long_consul_go.py"
+	go build -o "$directory/caller" "$top_srcdir/tests/system/consul/consul_caller.go" || exit 99
+make -C "$top_builddir" tests/support/switch || exit 99
+CONSUL_CALLER=$directory/caller python3 -B "$top_srcdir/tests/system/consul/long_consul_go.py"

@@ -5,5 +5,5 @@
 # Takes consul and traefik from the PATH; conda-forge has both.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
-make -C "$top_builddir" tests/lab/switch || exit 99
-exec python3 -B "$top_srcdir/tests/lab/long_consul_move.py"
+make -C "$top_builddir" tests/support/switch || exit 99
+exec python3 -B "$top_srcdir/tests/system/consul/long_consul_move.py"

@@ -5,10 +5,10 @@
 # conda-forge has it.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
-make -C "$top_builddir" tests/lab/switch || exit 99
+make -C "$top_builddir" tests/support/switch || exit 99
 status=0
-python3 -B "$top_srcdir/tests/lab/long_consul.py" || status=1
-python3 -B "$top_srcdir/tests/lab/long_consul_catalog.py" || status=1
-python3 -B "$top_srcdir/tests/lab/long_consul_parameters.py" || status=1
-python3 -B "$top_srcdir/tests/lab/long_consul_files.py" || status=1
+python3 -B "$top_srcdir/tests/system/consul/long_consul.py" || status=1
+python3 -B "$top_srcdir/tests/system/consul/long_consul_catalog.py" || status=1
+python3 -B "$top_srcdir/tests/system/consul/long_consul_parameters.py" || status=1
+python3 -B "$top_srcdir/tests/system/consul/long_consul_files.py" || status=1
 exit $status

@@ -4,5 +4,5 @@
 # One command converts a running full mesh of 100 daemons in two zones. Prints figures.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
-make -C "$top_builddir" tests/lab/switch || exit 99
-exec python3 -B "$top_srcdir/tests/lab/long_conversion.py"
+make -C "$top_builddir" tests/support/switch || exit 99
+exec python3 -B "$top_srcdir/tests/system/mesh/long_conversion.py"

@@ -87,7 +87,7 @@ note_of() { until_true on a "kith services $1 --all | grep -E '$2'"; }
 
 [ -d "$cache/packages" ] || need "the packages build" sh "$top_srcdir/contrib/dist/deb" "$cache/packages"
 new_host b
-cp "$cache"/packages/*.deb "$cache"/packages/optional/*.deb "$top_srcdir/tests/daemon/lookups.py" "$work/b/root"
+cp "$cache"/packages/*.deb "$cache"/packages/optional/*.deb "$top_srcdir/tests/system/process/lookups.py" "$work/b/root"
 new_host a b
 new_host c b
 need "newer packages" make_newer "$work/a/root/newer"

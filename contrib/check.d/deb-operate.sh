@@ -31,7 +31,7 @@ example() {
 	case $1 in admin) script="$exported; $2" ;; *) script=$2 ;; esac
 	need "${1:-$here}: $(printf %s "$2" | tr -s '\n ' ' ')" on "${1:-$here}" "$script"
 }
-examples() { python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/$1" "$2"; }
+examples() { python3 -B "$top_srcdir/tests/support/examples.py" "$top_srcdir/man/$1" "$2"; }
 
 # follow PAGE SECTION [PATTERN]: runs the section's commands, or those that match.
 follow() {
@@ -64,7 +64,7 @@ shows_upgraded() {
 build=$(dpkg-deb -f "$cache"/packages/kithd_*.deb Version)
 new_host fresh
 cp -R "$cache/packages" "$work/fresh/root/build-deb"
-cp "$top_srcdir/tests/daemon/lookups.py" "$work/fresh/root"
+cp "$top_srcdir/tests/system/process/lookups.py" "$work/fresh/root"
 for pair in $addresses; do
 	echo "192.0.2.${pair#*:} ${pair%:*}"
 done >>"$work/fresh/etc/hosts"
@@ -187,7 +187,7 @@ check "its host cannot stop kithd" on admin '
 	test "$(curl -so /dev/null -w "%{http_code}" -X POST http://192.0.2.2:5485/kith/v1/stop)" = 403'
 check "another host gets no metrics" on web-3 '
 	test "$(curl -so /dev/null -w "%{http_code}" http://192.0.2.2:5485/metrics)" = 401'
-# tests/lab/case_deploy.py runs the whole releases behind proxies, but with a stand-in for ssh.
+# tests/system/manual/case_deploy.py runs the whole releases behind proxies, but with a stand-in for ssh.
 follow kith-operations.7 'A canary' 'kith override.*--share'
 check "another host sees the canary's share" until_true on web-3 'kith services web | grep "share 5%"'
 follow kith-operations.7 'A canary' 'kith override.*--reset'

@@ -9,7 +9,7 @@
 inside() { docker exec "$(docker ps -q)" /busybox "$@"; }
 
 example() { sh -c "exec $2" >run.log 2>&1 & }
-eval "$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-containers.7" "WITHOUT LABELS")"
+eval "$(python3 -B "$top_srcdir/tests/support/examples.py" "$top_srcdir/man/kith-containers.7" "WITHOUT LABELS")"
 run=$!
 check "the container starts" until_true inside true
 check "Docker's proxy accepts on loopback without a server" bash -c ': </dev/tcp/127.0.0.1/8080'

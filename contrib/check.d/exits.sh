@@ -13,9 +13,9 @@ exception() {
 	cli/completion | cli/config | cli/exits | cli/help | cli/install | cli/issued | cli/look | cli/services)
 		echo "it starts no daemon but fake_kithd.py"
 		;;
-	daemon/config_check | daemon/serf2kith) echo "its kithd only reads the configuration" ;;
-	daemon/check_resources) echo "it kills its only daemon on purpose" ;;
-	lab/case_cache) echo "all its members are embedded" ;;
+	system/process/config_check | system/events/serf2kith) echo "its kithd only reads the configuration" ;;
+	system/services/check_resources) echo "it kills its only daemon on purpose" ;;
+	system/services/case_cache) echo "all its members are embedded" ;;
 	esac
 }
 
@@ -25,7 +25,7 @@ names_crash() { has_failed "$1" && grep -q '# FAULT: .* crashed with SIGABRT' "$
 
 judge_tests() {
 	cd "${build:?}/tests" || exit 99
-	for result in */*.trs; do
+	for result in */*.trs system/*/*.trs; do
 		test=${result%.trs}
 		reason=$(exception "$test")
 		if [ -n "$reason" ]; then
@@ -40,9 +40,9 @@ judge_tests() {
 
 run_tests() {
 	build_copy "$1" all || return
-	rm -f "${build:?}"/tests/*/*.trs
+	rm -f "${build:?}"/tests/*/*.trs "$build"/tests/system/*/*.trs
 	make -C "$build" -j$((3 * ${jobs:?})) check-tiers TIERS='quick ci slow' quick_programs= ci_programs= \
-		ONLY='api cli compat daemon lab sweep' >"$build/out" 2>&1
+		ONLY='api cli compat sweep system' >"$build/out" 2>&1
 	judge_tests
 }
 

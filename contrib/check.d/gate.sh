@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# Removes each check of the signing gate from a copy of the tree. tests/daemon/gate.py must then fail,
+# Removes each check of the signing gate from a copy of the tree. tests/system/admission/gate.py must then fail,
 # with the seeds that CI uses.
 #
 #	gate.sh        try all checks, and 30 further seeds on the whole gate
@@ -39,7 +39,7 @@ for_checks() {
 	"$1" delegation-zone $scope 's/fits &= narrow(/narrow(/'
 }
 
-run_test() { top_builddir=${build:?} python3 -B "${copy:?}/tests/daemon/gate.py"; }
+run_test() { top_builddir=${build:?} python3 -B "${copy:?}/tests/system/admission/gate.py"; }
 
 # Only a failed claim counts, because a broken history would not show that the test looks at the check.
 fails_claim() { run_test | grep '^# [1-9][0-9]* of [0-9]* failed'; }

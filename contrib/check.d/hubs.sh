@@ -103,7 +103,7 @@ done
 for host in $hosts; do need "$host runs sshd" until_true on "$host" 'systemctl is-active ssh'; done
 
 for section in 'LAPTOPS AND CLOUD HOSTS' 'OPERATING A PARTIAL MESH'; do
-	steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/man/kith-networks.7" "$section")
+	steps=$(python3 -B "$top_srcdir/tests/support/examples.py" "$top_srcdir/man/kith-networks.7" "$section")
 	eval "$steps"
 done
 
@@ -115,7 +115,7 @@ timed "all members are healthy" on east-2 'kith status --all | grep "^healthy: 4
 check "no laptop has a setting" test -z "$(find "$work/ann/etc/kith/conf.d" "$work/bob/etc/kith/conf.d" -type f)"
 
 recipes=$top_srcdir/contrib/networks/README.md
-eval "$(python3 -B "$top_srcdir/tests/lab/examples.py" "$recipes" 'Only port 443 is open')"
+eval "$(python3 -B "$top_srcdir/tests/support/examples.py" "$recipes" 'Only port 443 is open')"
 need "ann's router lets only TCP port 443 out" nsenter --net="$work/ann-router.net" nft 'table ip guests {
 	chain forward { type filter hook forward priority 0; policy drop; tcp dport 443 accept; tcp sport 443 accept; }; }'
 timed "ann reaches a hub at port 443" on ann 'kith members name=east-2 | grep direct,tcp'

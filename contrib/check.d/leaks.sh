@@ -28,5 +28,5 @@ check "a lost block is seen" test $? -eq 99
 
 KITHD=$tmp/kithd
 export KITHD
-check "a life of three daemons loses nothing" sh "$top_srcdir/tests/daemon/life.sh"
+check "a life of three daemons loses nothing" sh "$top_srcdir/tests/system/membership/life.sh"
 done_testing

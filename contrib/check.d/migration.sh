@@ -5,4 +5,4 @@
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 # shellcheck disable=SC2016 # the inner shell expands it
-exec unshare -rn sh -c 'ip link set lo up && exec python3 -B "$top_srcdir/tests/lab/long_migration.py"'
+exec unshare -rn sh -c 'ip link set lo up && exec python3 -B "$top_srcdir/tests/system/events/long_migration.py"'

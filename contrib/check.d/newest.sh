@@ -18,7 +18,7 @@ export top_builddir PATH="$top_builddir/proxies:$PATH"
 
 # This compiler prefers the headers and libraries of its own environment, also at run time.
 "$top_srcdir/configure" -q --enable-werror CC="$conda/bin/gcc --sysroot=/" CFLAGS=-O2 \
-	PKG_CONFIG_PATH="$conda/lib/pkgconfig" && make -k -j"${jobs:?}" all tests/lab/switch tests/api/router ||
+	PKG_CONFIG_PATH="$conda/lib/pkgconfig" && make -k -j"${jobs:?}" all tests/support/switch tests/api/router ||
 	exit 1
 if ! ldd kith-check | grep "$conda/lib/libcurl"; then
 	echo "kith-check does not load libcurl from $conda/lib: unset LD_LIBRARY_PATH" >&2
@@ -26,7 +26,7 @@ if ! ldd kith-check | grep "$conda/lib/libcurl"; then
 fi
 
 status=0
-make -j$((3 * jobs)) check-tiers TIERS='quick ci slow' ONLY=daemon || status=1
-python3 -B "$top_srcdir/tests/lab/long_deploy.py" --kinds drain run --conditions steady \
+make -j$((3 * jobs)) check-tiers TIERS='quick ci slow' ONLY=system OMIT=lab || status=1
+python3 -B "$top_srcdir/tests/system/manual/long_deploy.py" --kinds drain run --conditions steady \
 	--events deployment crash power || status=1
 exit $status

@@ -5,7 +5,7 @@
 : "${top_srcdir:?}" "${top_builddir:?}"
 stage=$(mktemp -d) || exit 99
 trap 'rm -rf "$stage"' EXIT
-make -C "$top_builddir" tests/lab/switch install DESTDIR="$stage" >&2 || exit 99
+make -C "$top_builddir" tests/support/switch install DESTDIR="$stage" >&2 || exit 99
 KITH_BINDIR=$(dirname "$(find "$stage" -path '*/bin/kith')") \
 	LD_LIBRARY_PATH=$(dirname "$(find "$stage" -name libkith.so)") \
-	python3 -B "$top_srcdir/tests/lab/case_user.py"
+	python3 -B "$top_srcdir/tests/system/manual/case_user.py"

@@ -3,5 +3,5 @@
 #
 # The lab's test of discovery, with npm's consul package among the clients. It downloads that package.
 
-make -C "${top_builddir:?}" tests/lab/switch || exit 99
-LAB_NPM=yes exec python3 -B "${top_srcdir:?}/tests/lab/case_discovery.py"
+make -C "${top_builddir:?}" tests/support/switch || exit 99
+LAB_NPM=yes exec python3 -B "${top_srcdir:?}/tests/system/answers/case_discovery.py"

@@ -1,9 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# The status page of a real cluster in a real browser: tests/daemon/page.py tells what it must show.
+# The status page of a real cluster in a real browser: tests/system/http/page.py tells what it must show.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 : "${tmp:?}" "${top_builddir:?}"
 
 program=chromium
@@ -33,4 +33,4 @@ for host in web-1 web-2 web-3; do
 	ask $host register web --port 80 >"$tmp/out" 2>&1
 done
 until_true sees web-1 alive web-3
-python3 -B "$top_srcdir/tests/daemon/page.py" "$(url web-1)" "$(pid web-1)" "$(pid web-3)" "$(url big)" "$tmp"
+python3 -B "$top_srcdir/tests/system/http/page.py" "$(url web-1)" "$(pid web-1)" "$(pid web-3)" "$(url big)" "$tmp"

@@ -51,7 +51,7 @@ install_build() {
 		>"$units/kith-renew.timer.d/often.conf"
 	cp "$top_srcdir/contrib/systemd/sysusers.d/kith.conf" "$work/image/usr/lib/sysusers.d"
 	cc -D_GNU_SOURCE -shared -fPIC -o "$work/image/usr/lib/shifted_clock.so" \
-		"$top_srcdir/tests/daemon/shifted_clock.c" -ldl &&
+		"$top_srcdir/tests/support/shifted_clock.c" -ldl &&
 		prepare image 'systemd-sysusers; systemctl enable kithd; : >/etc/machine-id'
 }
 

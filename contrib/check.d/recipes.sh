@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 #
-# The recipes of kith-dns(7) in the real programs, with up to 2,000 instances (tests/daemon/recipes.py).
+# The recipes of kith-dns(7) in the real programs, with up to 2,000 instances (tests/system/answers/recipes.py).
 
 : "${top_srcdir:?}" "${top_builddir:?}"
 
@@ -20,4 +20,4 @@ for directory in "$programs"/usr/lib/*/systemd "$programs"/usr/lib/*-linux-*; do
 	LD_LIBRARY_PATH=${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$directory
 done
 export LD_LIBRARY_PATH
-exec python3 -B "$top_srcdir/tests/daemon/recipes.py" "$@"
+exec python3 -B "$top_srcdir/tests/system/answers/recipes.py" "$@"

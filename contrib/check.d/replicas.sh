@@ -15,7 +15,7 @@ export BUILDAH_ISOLATION=chroot KITH_SOCKET="$work/kithd.sock" PATH="$work/kith/
 podman() { engine "$@"; }
 on_host() { nsenter --net="$engine_network" "$@"; }
 example() { eval "$2"; }
-commands() { python3 -B "$top_srcdir/tests/lab/examples.py" "$page" "$1" | sed -z 's/\\\n//g'; }
+commands() { python3 -B "$top_srcdir/tests/support/examples.py" "$page" "$1" | sed -z 's/\\\n//g'; }
 # follow: runs the commands on its input, for the replica $name.
 follow() { steps=$(sed "s/web-1/${name-}/g; s/$/ || return/") && [ -n "$steps" ] && eval "$steps"; }
 

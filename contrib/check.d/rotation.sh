@@ -4,4 +4,4 @@
 # One command replaces the cluster key of 100 daemons under load. Prints its duration.
 
 : "${top_srcdir:?}" "${top_builddir:?}"
-exec python3 -B "$top_srcdir/tests/daemon/long_rotation.py" 100
+exec python3 -B "$top_srcdir/tests/system/admission/long_rotation.py" 100

@@ -14,7 +14,7 @@ seeds_file=/etc/kith/conf.d/seeds.conf
 
 example() { need "$here: $(echo "$2" | head -n 1)" on "$here" "$2"; }
 follow() { # SECTION HOST...
-	steps=$(python3 -B "$top_srcdir/tests/lab/examples.py" "$top_srcdir/contrib/seeds/README.md" "$1")
+	steps=$(python3 -B "$top_srcdir/tests/support/examples.py" "$top_srcdir/contrib/seeds/README.md" "$1")
 	need "the README has commands under $1" test -n "$steps"
 	shift
 	for here; do

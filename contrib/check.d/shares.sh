@@ -8,4 +8,4 @@ needs_tools "programs follow the weights" micromamba
 
 conda=$top_srcdir/build-check-shares
 micromamba create -y -p "$conda" --override-channels -c conda-forge curl || exit 99
-NEWEST_CURL=$conda/bin/curl exec python3 -B "$top_srcdir/tests/lab/long_shares.py"
+NEWEST_CURL=$conda/bin/curl exec python3 -B "$top_srcdir/tests/system/answers/long_shares.py"

@@ -15,7 +15,7 @@ builds() { # NAME ARGUMENT...
 	"$top_srcdir/configure" -q --enable-werror "$@" || return 1
 	# Many tests wait more than they compute, so several run on each core.
 	make -j"$jobs" && make -j$((3 * jobs)) check-short OMIT='lab lint' &&
-		make -j$((3 * jobs)) check-tiers TIERS=slow ONLY='cli daemon'
+		make -j$((3 * jobs)) check-tiers TIERS=slow ONLY='cli system' OMIT=lab
 }
 
 check "without DNS, curl, optimisation and hardening" builds plain \

@@ -7,8 +7,8 @@ top=${top_srcdir:?}
 . "$top/contrib/dist/build.sh"
 build=$top/build-check-threads
 programs='tests/unit/host/test_host_path_tests tests/unit/host/test_host_saver'
-scripts='tests/lab/case_closed.py tests/lab/case_grid.py'
+scripts='tests/system/answers/case_closed.py tests/system/answers/case_grid.py'
 
 configure_in "$build" --with-sanitizer=thread --disable-dependency-tracking CFLAGS='-g1 -O1' &&
 	make -C "$build" -j"${jobs:?}" check TESTS="$programs $scripts" \
-		check_PROGRAMS="$programs tests/lab/switch"
+		check_PROGRAMS="$programs tests/support/switch"

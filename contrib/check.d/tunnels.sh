@@ -7,4 +7,4 @@
 : "${top_srcdir:?}" "${top_builddir:?}"
 
 KITH_BUILD=$top_builddir sh "$top_srcdir/contrib/compare-nebula" --branches 2 --settle 0 --seconds 2 || exit
-exec python3 -B "$top_srcdir/tests/lab/long_tunnels.py"
+exec python3 -B "$top_srcdir/tests/system/manual/long_tunnels.py"

@@ -17,5 +17,5 @@ if [ -z "${KITH_BUILD-}" ]; then
 	[ -x "$top/configure" ] || (cd "$top" && autoreconf -fi >/dev/null)
 	[ -e "$build/Makefile" ] || (cd "$build" && "$top/configure" -q) >&2
 	# One after the other: all is a make of its own, and both would compile the same at once.
-	(cd "$build" && make -s -j"$(nproc)" && make -s tests/lab/switch) >&2
+	(cd "$build" && make -s -j"$(nproc)" && make -s tests/support/switch) >&2
 fi

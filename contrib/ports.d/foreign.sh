@@ -5,7 +5,7 @@
 # sizes and times, arm64 an unsigned char, and s390x the other byte order.
 # Runs in the background.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 : "${tmp:?}" "${jobs:=2}" "${top_builddir:?}"
 
 cache=$top_srcdir/build-check-foreign

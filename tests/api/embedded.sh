@@ -3,7 +3,7 @@
 #
 # An embedded member beside a kithd: it opens from a ticket, and takes messages, tickets and keys.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 . "$top_srcdir/tests/support/example.sh"
 : "${tmp:?}" "${kith:?}" "${top_builddir:?}" "${CC:=cc}"
 

@@ -3,7 +3,7 @@
 #
 # The programs of contrib/examples, built against the installed files, in a cluster with a real kithd.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 . "$top_srcdir/tests/support/example.sh"
 : "${tmp:?}" "${kith:?}" "${ended:=}" "${CC:=cc}"
 examples=$top_srcdir/contrib/examples

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Follows the list "store" of tests/daemon/client.sh while it reports its instances as failing. */
+/* Follows the list "store" of tests/system/services/client.sh while it reports its instances as failing. */
 #include <assert.h>
 #include <kith/client.h>
 #include <string.h>

@@ -21,13 +21,13 @@ EXTRA_DIST += contrib/examples/events.c contrib/examples/pair.c \
 	contrib/examples/member.c contrib/examples/peers.c contrib/examples/service.c
 EXTRA_DIST += %D%/registrant.c
 
-# For tests/daemon/views.sh.
+# For tests/system/services/views.sh.
 EXTRA_PROGRAMS += %D%/model %D%/views
 check_DATA += %D%/model$(EXEEXT) %D%/views$(EXEEXT)
 CLEANFILES += %D%/model$(EXEEXT) %D%/views$(EXEEXT)
 tests_api_model_LDADD = libkith-client.la
 tests_api_views_LDADD = libkith-client.la $(EV_LIBS)
-EXTRA_DIST += tests/daemon/router_load.py
+EXTRA_DIST += tests/system/services/router_load.py
 
 # For the deployment test.
 EXTRA_PROGRAMS += %D%/router

@@ -15,7 +15,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "daemon"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../system/membership"))
 from many import crowd, make  # noqa: E402 pylint: disable=wrong-import-position
 
 PORT, SERVFAIL = 19053, 2

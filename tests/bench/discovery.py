@@ -22,7 +22,7 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "daemon"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../system/membership"))
 from many import BUILD, KITH, crowd, make  # noqa: E402 pylint: disable=wrong-import-position
 
 POLLS, NAMES, PROBERS = 5000, 1000, 10

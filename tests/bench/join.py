@@ -16,7 +16,7 @@ import threading
 import time
 import zlib
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lab"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../support"))
 import insider  # pylint: disable=wrong-import-position
 from insider import kith  # pylint: disable=wrong-import-position
 from lab import _die_with_parent, becomes_true  # pylint: disable=wrong-import-position

@@ -62,3 +62,6 @@ EXTRA_DIST += %D%/consul_cached.go %D%/picks.py
 
 EXTRA_PROGRAMS += %D%/bench_expiry
 tests_bench_bench_expiry_LDADD = $(core_ldadd)
+
+EXTRA_DIST += %D%/compare_cluster.py %D%/compare_consul.py %D%/compare_events.py \
+	%D%/compare_link.py %D%/compare_nebula.py %D%/compare_scenes.py %D%/compare_serf.py %D%/harness.py

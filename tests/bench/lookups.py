@@ -13,7 +13,7 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from lab import BUILD, Lab, _ready  # noqa: E402
 from networks.job import command  # noqa: E402
 from networks.wiring import Group, Machine, Router, link  # noqa: E402

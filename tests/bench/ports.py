@@ -8,7 +8,7 @@
   closed   the time until 400 closed ports have left the answers, and the cost of that
   later    the time from a call that hangs until its instance has left the answers
 
-The fast clock of tests/lab/fast_clock.py skips only the time in which all daemons sleep, so each timer runs
+The fast clock of fast_clock.py skips only the time in which all daemons sleep, so each timer runs
 when it is due. The kernel keeps the real time, and so closed ports, whose SYNs it repeats, need real time.
 The part closed runs with a limit of 1024 descriptors, and with 65536 or the lower hard limit of its caller.
 A figure in parentheses is the worst run, and the figure before it is the median.
@@ -28,7 +28,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lab"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../support"))
 import fast_clock  # noqa: E402
 from grid.release import Release  # noqa: E402
 from grid.runner import prepare  # noqa: E402

@@ -22,7 +22,7 @@ from typing import Any, Iterator
 from measure import BOUND_S, BUILD, Kithd, Process, await_true, init_cluster
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "lab"))
+sys.path.insert(0, str(HERE.parent / "support"))
 from insider import key_of, kith, read_identity  # noqa: E402
 
 ALIVE, RESTARTING, FAILED = 0, 1, 3  # enum kith_status

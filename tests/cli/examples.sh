@@ -3,7 +3,7 @@
 #
 # Runs the example of each verb's help on real daemons, and checks that their refusals name flags.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}"
 
 mkdir "$tmp/bin"
@@ -33,7 +33,7 @@ refused() {
 
 example init
 kith -q authority seeds 127.0.0.1:1 >/dev/null
-# tests/lab/case_ssh.py covers the steps after the login.
+# tests/system/admission/case_ssh.py covers the steps after the login.
 printf '#!/bin/sh\necho "$*" >>"%s/logins"\nexit 255\n' "$tmp" >bin/ssh
 chmod +x bin/ssh
 example admit '; test $? = 3 && grep root@db-1 logins'

@@ -80,7 +80,7 @@ hints() (
 	program=$(realpath "$kith")
 	cd "$tmp/desk" && "$program" --socket "$sock" status 2>&1 | grep -c -e "$1"
 )
-# tests/lab/case_user.py checks the same for the default socket of a host without an identity.
+# tests/system/manual/case_user.py checks the same for the default socket of a host without an identity.
 check "a workstation's error mentions --via" test "$(hints '--via root@')" = 1
 check "without an authority file, no cluster is presumed" test "$(hints 'any member')" = 0
 : >"$tmp/desk/prod.authority"

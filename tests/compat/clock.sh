@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # SPDX-License-Identifier: ISC
 #
-# Source it after tests/daemon/lib.sh. The fixtures are written and read on 2020-01-01, so the real
+# Source it after tests/support/lib.sh. The fixtures are written and read on 2020-01-01, so the real
 # date never matters.
 
 : "${tmp:?}"

@@ -4,7 +4,7 @@
 # The programs read every kind of file that a release wrote, lose nothing, and write the same formats.
 # Each files_NAME.sh sets another release.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
 : "${tmp:?}" "${kith:?}" "${kithd:?}"
 old=$top_srcdir/tests/compat/releases/${release:-d834cd7}/files

@@ -5,7 +5,7 @@
 # plain under a limit of 30 days, and got a limit of 365 days. It then admitted the host chosen with
 # --days 60, and the host later without that option.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
 : "${kith:?}"
 use_fixture "$top_srcdir/tests/compat/releases/2.0.0/delegate"

@@ -3,7 +3,7 @@
 #
 # The programs read the files that 1.7.0 wrote in a partial mesh with signed hubs and node.absence.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
 : "${tmp:?}" "${kith:?}"
 use_fixture "$top_srcdir/tests/compat/releases/1.7.0/partial"

@@ -4,7 +4,7 @@
 # The manual's programs of d834cd7 run with today's libraries, whether they are compiled against that
 # release's declarations or today's headers.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 : "${tmp:?}" "${CC:=cc}"
 release=$top_srcdir/tests/compat/releases/d834cd7
 libs=${top_builddir:?}/.libs

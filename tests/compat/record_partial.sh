@@ -6,7 +6,7 @@
 
 top_srcdir=$(cd "$(dirname "$0")/../.." && pwd) top_builddir=${2:?usage: record_partial.sh NAME PREFIX}
 export top_builddir LD_LIBRARY_PATH="$2/lib"
-. "$top_srcdir/tests/daemon/lib.sh"
+. "$top_srcdir/tests/support/lib.sh"
 . "$top_srcdir/tests/compat/clock.sh"
 : "${tmp:?}" "${kithd:?}"
 kith=$2/bin/kith kithd=$2/sbin/kithd

@@ -35,7 +35,7 @@ start_members() { # NAME...
 # follow HOST SECTION: runs the commands of a section of the page in one shell.
 follow() {
 	example() { printf '%s\n' "$2"; }
-	on "$1" "$(eval "$(python3 -B "$top_srcdir/tests/lab/examples.py" "$page" "$2")" | sed "s/web-1/$1/")"
+	on "$1" "$(eval "$(python3 -B "$top_srcdir/tests/support/examples.py" "$page" "$2")" | sed "s/web-1/$1/")"
 }
 # shown PATTERN: prints the page's display from the line that matches.
 shown() { sed -n "/$1/,/^\.Ed/p" "$page" | sed '$d'; }

@@ -4,7 +4,7 @@
 # The tools of the tests hide nothing: contrib/check names each form of a skip, and the shared helpers
 # fail when they should.
 
-. "${top_srcdir:?}/tests/daemon/lib.sh"
+. "${top_srcdir:?}/tests/support/lib.sh"
 : "${tmp:?}"
 
 sum_up() { awk -v strict="$1" -f "$top_srcdir/contrib/dist/results.awk" "$tmp/step.log" >"$tmp/summary"; }

@@ -34,7 +34,7 @@ def find_tests():
 
 
 def find_faults():
-    makefiles = list(TOP.glob("tests/*/*.mk"))
+    makefiles = list(TOP.glob("tests/*/**/*.mk"))
     tiers = collections.Counter(word for makefile in makefiles for word in assigned(makefile, TIER_LIST))
     cases = list(TOP.glob("contrib/check.d/*.sh"))
     scripts = [TOP / name for name in tiers if name.endswith(".sh")]

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: ISC
 """TAP, waits and processes for the Python tests. Each folder of tests has a link to this file.
+Import it before the other modules of tests/support, because it adds that folder to the path.
 
     daemon = Process([kithd, "--dev"], stderr=log)
     with case("kithd starts"):
@@ -24,6 +25,10 @@ import tempfile
 import time
 import traceback
 from pathlib import Path
+
+# In the tarball, each link is a copy.
+TESTS = next(folder for folder in Path(__file__).resolve().parents if folder.name == "tests")
+sys.path.append(str(TESTS / "support"))
 
 PATIENCE_S = 20  # a bound for slow machines, not a claim
 EXIT_PATIENCE_S = 60

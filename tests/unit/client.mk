@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# The calls of libkith-client are tested with a real kithd, in tests/daemon/client.sh.
+# The calls of libkith-client are tested with a real kithd, in tests/system/services/client.sh.
 
 client_ldadd = libkith_support.la $(client_libs) $(PTHREAD_LIBS) $(CMOCKA_LIBS)
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# tests/daemon/containers.py runs the whole program, against recorded replies.
+# tests/system/containers/containers.py runs the whole program, against recorded replies.
 
 if HAVE_CONTAINERS
 unit_tests += \

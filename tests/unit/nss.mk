@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# What glibc calls is tested with getent, in tests/daemon/nss.sh.
+# What glibc calls is tested with getent, in tests/system/answers/nss.sh.
 
 unit_tests += %D%/nss/test_nss_message
 

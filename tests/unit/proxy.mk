@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 #
-# tests/daemon/proxy.py runs the whole program.
+# tests/system/proxy/proxy.py runs the whole program.
 
 unit_tests += \
 	%D%/proxy/test_proxy_dial \

@@ -2,7 +2,7 @@
 /*
  * front/http/http_meanings.h: the descriptions in the OpenAPI document.
  *
- * Both functions return NULL for a name that explains itself. tests/daemon/openapi.py lists those
+ * Both functions return NULL for a name that explains itself. tests/system/http/openapi.py lists those
  * names, and fails for any other without a description.
  */
 #ifndef KITH_QUERY_HTTP_MEANINGS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * front/http/http_schema.h: the schemas of the OpenAPI document. tests/daemon/openapi.py
+ * front/http/http_schema.h: the schemas of the OpenAPI document. tests/system/http/openapi.py
  * fails for a response field that they lack.
  *
  * A type is text, time, int, bool, or the name of an object in http_schema.c. The prefix [] makes

@@ -8,7 +8,7 @@
  * - kithd accepts the cluster key, if the result gives that key away. Outdated hubs then get a
  *   warning.
  *
- * The other failures of these checks are REFUSED. tests/daemon/gate.py tries them all.
+ * The other failures of these checks are REFUSED. tests/system/admission/gate.py tries them all.
  */
 #ifndef KITH_CLI_GATE_H
 #define KITH_CLI_GATE_H

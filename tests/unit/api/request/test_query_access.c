@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The limits of the application socket. tests/daemon/apps.sh tries them as real users. */
+/* The limits of the application socket. tests/system/services/apps.sh tries them as real users. */
 #include "api/calls/native.h"
 #include "front/serf/serf.h"
 #include "registry/overrides.h"

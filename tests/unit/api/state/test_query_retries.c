@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The bounds of the idempotency keys. tests/lab/case_retries.py covers their use. */
+/* The bounds of the idempotency keys. tests/system/process/case_retries.py covers their use. */
 #include "api/state/retries.h"
 
 #include "base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* A reported change of tags is true. tests/daemon/restarts.py restarts a real kithd. */
+/* A reported change of tags is true. tests/system/process/restarts.py restarts a real kithd. */
 #include "api/state/tags.h"
 
 #include "api/request/wait.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The names of kith-peers(7). tests/daemon/peers.sh has tickets, the status and kith wait. */
+/* The names of kith-peers(7). tests/system/manual/peers.sh has tickets, the status and kith wait. */
 #include "support/dns_world.h"
 #include <setjmp.h>
 #include <stdarg.h>
