@@ -4,8 +4,8 @@
 # Scripts source tests/support/tap.sh for it.
 
 TEST_EXTENSIONS = .sh .py
-tap_driver = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/tests/support/timed.sh \
-	$(top_srcdir)/build-aux/tap-driver.sh
+tap_driver = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/tests/support/isolated.sh \
+	$(SHELL) $(top_srcdir)/tests/support/timed.sh $(top_srcdir)/build-aux/tap-driver.sh
 LOG_DRIVER = $(tap_driver)
 SH_LOG_DRIVER = $(tap_driver)
 SH_LOG_COMPILER = $(SHELL)

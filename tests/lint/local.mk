@@ -2,7 +2,7 @@
 #
 # Rules that are programs. Each is a script that speaks TAP.
 
-quick_scripts += %D%/results.sh
+quick_scripts += %D%/isolation.sh %D%/results.sh
 ci_scripts += \
 	%D%/exports.sh \
 	%D%/foes.sh \

@@ -57,7 +57,8 @@ tests_support_switch_LDADD = libkith_base.la
 tests_support_crowd_SOURCES = %D%/crowd.c %D%/crowd_silence.c %D%/crowd_silence.h
 tests_support_crowd_LDADD = libkith_daemon.la libkith_program.la libkith_host.la libkith_files.la $(LDADD)
 
-EXTRA_DIST += %D%/example.sh %D%/faults.sh %D%/harness.py %D%/listening.py %D%/tap.sh %D%/timed.sh
+EXTRA_DIST += %D%/example.sh %D%/faults.sh %D%/harness.py %D%/isolated.sh %D%/listening.py \
+	%D%/tap.sh %D%/timed.sh
 EXTRA_DIST += %D%/addresses/Fetch.java %D%/addresses/README.md %D%/addresses/callers.py \
 	%D%/addresses/etcd.py %D%/addresses/fetch.go %D%/addresses/fetch.py %D%/addresses/programs.py \
 	%D%/addresses/proxies.py %D%/addresses/resolvers.py %D%/addresses/servers.py \
