@@ -2,6 +2,7 @@
 #include "client/topic.h"
 
 #include "base/mem.h"
+#include "base/search.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,17 +21,7 @@ static int compare(const struct kith_topic_key *a, const struct kith_topic_key *
 /* Returns the number of topics below the key. */
 static uint32_t place_of(const struct kith_topics *topics, const struct kith_topic_key *key)
 {
-	uint32_t low = 0, high = topics->count;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (compare(&topics->all[middle]->key, key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return KITH_LOWER_BOUND(i, topics->count, compare(&topics->all[i]->key, key) < 0);
 }
 
 static void drop(struct kith_topics *topics, uint32_t at)

@@ -2,6 +2,7 @@
 #include "directory/breaker.h"
 #include "base/digest.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "base/time.h"
 #include "directory/directory.h"
 #include "directory/external.h"
@@ -41,21 +42,9 @@ static struct kith_breaker *search(const struct kith_breakers *t, const struct k
 				   uint32_t *at)
 {
 	const struct kith_mid owner = kith_instance_owner(s);
-	uint32_t low = 0, high = t->count;
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-		const int order = compare(t->all[middle], s, &owner);
-
-		if (order == 0)
-			return t->all[middle];
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	*at = low;
-	return NULL;
+	*at = KITH_LOWER_BOUND(i, t->count, compare(t->all[i], s, &owner) < 0);
+	return *at < t->count && compare(t->all[*at], s, &owner) == 0 ? t->all[*at] : NULL;
 }
 
 const struct kith_breaker *kith_breakers_find(const struct kith_breakers *t,

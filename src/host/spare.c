@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "host/spare.h"
 #include "base/addr.h"
+#include "base/search.h"
 #include "base/time.h"
 #include "host/sockaddr.h"
 #include "host/sockets.h"
@@ -138,17 +139,7 @@ static struct port *port_of(struct kith_spare *s, int fd)
 /* Returns the index of the first flow whose address is not below `a`. */
 static size_t lower_bound(const struct kith_spare *s, const struct kith_addr *a)
 {
-	size_t low = 0, high = s->flow_count;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (kith_addr_cmp(&s->flows[middle].to, a) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return KITH_LOWER_BOUND(i, s->flow_count, kith_addr_cmp(&s->flows[i].to, a) < 0);
 }
 
 static struct flow_state *state_of(const struct kith_spare *s, const struct kith_addr *to)

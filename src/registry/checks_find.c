@@ -1,22 +1,15 @@
 /* SPDX-License-Identifier: ISC */
+#include "base/search.h"
 #include "registry/checks_in.h"
 
 #include <string.h>
 
 uint32_t kith_checks_place(const struct kith_checks *c, const char *service, bool *is_there)
 {
-	uint32_t low = 0, high = c->count;
+	const uint32_t at = KITH_LOWER_BOUND(i, c->count, strcmp(c->all[i]->service, service) < 0);
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (strcmp(c->all[middle]->service, service) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	*is_there = low < c->count && strcmp(c->all[low]->service, service) == 0;
-	return low;
+	*is_there = at < c->count && strcmp(c->all[at]->service, service) == 0;
+	return at;
 }
 
 const struct kith_checked *kith_checks_at(const struct kith_checks *c, uint32_t i)

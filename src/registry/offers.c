@@ -2,6 +2,7 @@
 #include "registry/offers.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "directory/weights.h"
 #include "codec/calls.h"
 #include "registry/claim.h"
@@ -67,18 +68,10 @@ const char *kith_offer_origin_name(enum kith_offer_origin origin)
 /* Where an id is, or would be. */
 static uint32_t place_of(const struct kith_offers *o, const char *id, bool *is_there)
 {
-	uint32_t low = 0, high = o->count;
+	const uint32_t at = KITH_LOWER_BOUND(i, o->count, strcmp(o->all[i]->id, id) < 0);
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (strcmp(o->all[middle]->id, id) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	*is_there = low < o->count && strcmp(o->all[low]->id, id) == 0;
-	return low;
+	*is_there = at < o->count && strcmp(o->all[at]->id, id) == 0;
+	return at;
 }
 
 struct kith_definition *kith_offers_get(const struct kith_offers *o, const char *id)

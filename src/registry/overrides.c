@@ -2,6 +2,7 @@
 #include "registry/overrides.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "base/time.h"
 #include "registry/offers_in.h"
 
@@ -12,17 +13,7 @@
 /* Returns the place where the id is, or would be. */
 static uint32_t place_of(const struct kith_offers *o, const char *id)
 {
-	uint32_t low = 0, high = o->overrides.count;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (strcmp(o->overrides.all[middle]->id, id) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return KITH_LOWER_BOUND(i, o->overrides.count, strcmp(o->overrides.all[i]->id, id) < 0);
 }
 
 const struct kith_overridden *kith_overrides_at(const struct kith_offers *o, uint32_t i)

@@ -14,6 +14,7 @@ unit_tests += \
 	%D%/base/test_base_mem \
 	%D%/base/test_base_rendezvous \
 	%D%/base/test_base_rng \
+	%D%/base/test_base_search \
 	%D%/base/test_base_slab \
 	%D%/base/test_base_text \
 	%D%/base/test_base_time \

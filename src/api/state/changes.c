@@ -5,6 +5,7 @@
 #include "api/state/filter.h"
 #include "api/state/members.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "directory/failover.h"
 #include "directory/grade.h"
 
@@ -150,17 +151,9 @@ const char *kith_changed_word(enum kith_service_change change)
 /* Returns the ring's oldest change after an index, or NULL. */
 static const struct kith_changed *first_after(const struct kith_changed_ring *ring, uint64_t index)
 {
-	uint32_t low = 0, high = ring->count;
+	const uint32_t at = KITH_LOWER_BOUND(i, ring->count, changed_at(ring, i)->index <= index);
 
-	while (low < high) {
-		const uint32_t middle = (low + high) / 2;
-
-		if (changed_at(ring, middle)->index > index)
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	return low < ring->count ? changed_at(ring, low) : NULL;
+	return at < ring->count ? changed_at(ring, at) : NULL;
 }
 
 const struct kith_changed *kith_changes_next(const struct kith_app *s, uint64_t from,

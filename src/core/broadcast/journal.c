@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "core/trust/self.h"
 #include "core/trust/trust.h"
 #include <string.h>
@@ -35,17 +36,7 @@ static void erase(struct kith_pointers *v, uint32_t i)
 static uint32_t seek(const struct kith_pointers *v, bool (*is_below)(const void *, const void *),
 		     const void *key)
 {
-	uint32_t low = 0, high = v->count;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (is_below(v->at[middle], key))
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return KITH_LOWER_BOUND(i, v->count, is_below(v->at[i], key));
 }
 
 static bool is_below_origin(const void *log, const void *mid)

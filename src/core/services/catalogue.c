@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "core/members/peer.h"
 #include "core/runtime/state.h"
 #include "core/services/changes.h"
@@ -34,20 +35,11 @@ const struct kith_service_entries *kith_catalogue_of(const struct kith_node *n, 
 static uint32_t seek(const struct kith_service_entries *os, const uint8_t key[KITH_SERVICE_KEY],
 		     bool *is_there)
 {
-	uint32_t lo = 0, hi = os->count;
+	const uint32_t at = KITH_LOWER_BOUND(
+		i, os->count, memcmp(os->table[i].record->key, key, KITH_SERVICE_KEY) < 0);
 
-	*is_there = false;
-	while (lo < hi && !*is_there) {
-		const uint32_t middle = lo + (hi - lo) / 2;
-		const int c = memcmp(os->table[middle].record->key, key, KITH_SERVICE_KEY);
-
-		*is_there = c == 0;
-		if (c < 0)
-			lo = middle + 1;
-		else
-			hi = middle;
-	}
-	return hi;
+	*is_there = at < os->count && memcmp(os->table[at].record->key, key, KITH_SERVICE_KEY) == 0;
+	return at;
 }
 
 const struct kith_service_entry *kith_catalogue_seek(const struct kith_service_entries *os,

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/cur.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "core/runtime/state.h"
 #include "core/trust/fact.h"
 #include "core/trust/rumor.h"
@@ -54,17 +55,9 @@ int kith_word_read(struct kith_bytes record, const struct kith_record_head *h, s
 /* The first word that is not before this key. */
 static uint32_t seek(const struct kith_node *n, const struct kith_word_key *key)
 {
-	uint32_t lo = 0, hi = n->words->count;
+	const struct kith_words *w = n->words;
 
-	while (lo < hi) {
-		const uint32_t middle = lo + (hi - lo) / 2;
-
-		if (memcmp(&n->words->table[middle].key, key, sizeof(*key)) < 0)
-			lo = middle + 1;
-		else
-			hi = middle;
-	}
-	return lo;
+	return KITH_LOWER_BOUND(i, w->count, memcmp(&w->table[i].key, key, sizeof(*key)) < 0);
 }
 
 static struct kith_authority_record *find(const struct kith_node *n, const struct kith_word_key *key)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* The functions of consul_ask.h that write a list: from the cache, at once, or in slices. */
 #include "api/request/wait.h"
+#include "base/search.h"
 #include "codec/json.h"
 #include "directory/pause.h"
 #include "front/consul/consul_ask.h"
@@ -25,17 +26,9 @@ static void write_list(struct kith_consul_ask *a)
 /* Returns the place of the first item whose instance has at least this rank in the directory. */
 static uint32_t place_of(const struct kith_consul_ask *a, uint32_t rank)
 {
-	uint32_t low = 0, high = rank > 0 ? a->count : 0;
-
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (kith_directory_offer_rank(a->d, &a->items[middle].offer->service) < rank)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return KITH_LOWER_BOUND(i, rank > 0 ? a->count : 0,
+				kith_directory_offer_rank(a->d, &a->items[i].offer->service) <
+					rank);
 }
 
 /* Writes the next slice of one service's items. The order of `near` has no place at which to go on. */

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/cur.h"
 #include "base/mem.h"
+#include "base/search.h"
 #include "base/text.h"
 #include "directory/failover.h"
 #include "directory/memo.h"
@@ -410,18 +411,10 @@ void kith_dns_shuffle(struct kith_dns_picked *p)
 /* Returns a place of the first tier, each as often as its weight says. */
 static uint32_t place_by_weight(const struct kith_dns_choice *c, struct kith_rng *rng)
 {
-	uint32_t low = 0, high = c->ends[tier_of(c, 0)] - 1;
-	const uint64_t lot = kith_rng_next(rng) % c->sums[high];
+	const uint32_t last = c->ends[tier_of(c, 0)] - 1;
+	const uint64_t lot = kith_rng_next(rng) % c->sums[last];
 
-	while (low < high) {
-		const uint32_t middle = low + (high - low) / 2;
-
-		if (c->sums[middle] > lot)
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	return low;
+	return KITH_LOWER_BOUND(i, last, c->sums[i] <= lot);
 }
 
 /* One step of Fisher and Yates's shuffle, which is uniform whatever order the last answer left. Only the
