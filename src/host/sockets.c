@@ -91,7 +91,7 @@ void kith_tcp_short_segments(int fd)
 
 static const struct linger reset = {.l_onoff = 1};
 
-int kith_tcp_test(const struct kith_addr *to)
+int kith_tcp_connect(const struct kith_addr *to, void (*set_options)(int fd))
 {
 	struct sockaddr_storage s;
 	const socklen_t len = kith_sockaddr_write(to, &s);
@@ -99,12 +99,23 @@ int kith_tcp_test(const struct kith_addr *to)
 
 	if (fd < 0)
 		return -1;
-	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_QUICKACK, 0);
-	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	if (set_options != NULL)
+		set_options(fd);
 	if (connect(fd, (struct sockaddr *)&s, len) == 0 || errno == EINPROGRESS)
 		return fd;
 	close(fd); /* it succeeds, and so keeps errno */
 	return -1;
+}
+
+static void stay_unseen(int fd)
+{
+	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_QUICKACK, 0);
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+}
+
+int kith_tcp_test(const struct kith_addr *to)
+{
+	return kith_tcp_connect(to, stay_unseen);
 }
 
 int kith_tcp_result(int fd)

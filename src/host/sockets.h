@@ -54,9 +54,11 @@ void kith_listens_close(struct kith_listens *l);
 
 /* Limits TCP packets to 1280 bytes, like datagrams, so that an MTU black hole does no harm. */
 void kith_tcp_short_segments(int fd);
-/* Begins a connection that only tests a port, and returns its socket, or -1 with errno. A prompt close
- * sends a reset in place of the handshake's last packet, so the server sees no client. MySQL and
- * MariaDB block a host that connects and never logs in. */
+/* Begins a connection, and returns its socket, or -1 with errno. `set_options` may be NULL. */
+int kith_tcp_connect(const struct kith_addr *to, void (*set_options)(int fd));
+/* The same for a connection that only tests a port. A prompt close sends a reset in place of the
+ * handshake's last packet, so the server sees no client. MySQL and MariaDB block a host that connects
+ * and never logs in. */
 int kith_tcp_test(const struct kith_addr *to);
 /* Returns 0 or the errno of a connection whose socket has become writable. If nothing listens on a local
  * port, the kernel may connect the socket to itself. That counts as refused; close() frees the port. */

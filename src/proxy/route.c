@@ -2,7 +2,6 @@
 #include "proxy/route.h"
 #include "base/addr.h"
 #include "host/clock.h"
-#include "host/sockaddr.h"
 #include "host/sockets.h"
 #include "program/say.h"
 
@@ -130,21 +129,14 @@ static void on_try_result(struct ev_loop *, ev_io *io, int)
 	kith_proxy_route_review(r);
 }
 
+static void send_at_once(int fd)
+{
+	(void)kith_socket_set(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+}
+
 static void *open_try(void *ctx, struct kith_dial_state *d, const struct kith_addr *to, int *error)
 {
-	struct sockaddr_storage s;
-	const socklen_t len = kith_sockaddr_write(to, &s);
-	int fd = socket(s.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-
-	if (fd >= 0 && (!kith_socket_set(fd, IPPROTO_TCP, TCP_NODELAY, 1) ||
-			(connect(fd, (struct sockaddr *)&s, len) != 0 && errno != EINPROGRESS))) {
-		const int cause = errno;
-
-		close(fd);
-		fd = -1;
-		errno = cause;
-	}
-	return await(ctx, fd, on_try_result, d, error);
+	return await(ctx, kith_tcp_connect(to, send_at_once), on_try_result, d, error);
 }
 
 static bool has_event(int fd, short event)
