@@ -217,46 +217,39 @@ static bool follow_node(struct kith_hubs *h)
 	return true;
 }
 
-static bool prove(struct kith_hubs *h)
+static bool lingers(const struct kith_hubs *h, const char *seed)
 {
-	struct kith_seeds_list all = {.count = 0};
-	const size_t former = collect(h, &all), newest = all.count - former;
-	bool has_answer = false;
-
-	for (size_t i = 0; i < newest; i++)
-		has_answer |= answers(h, all.texts[i]);
-	if (!has_answer)
-		return false;
-	h->lingering_count = 0;
-	for (size_t i = newest; i < all.count && h->lingering_count < KITH_LINGERING_MAX; i++)
-		memcpy(h->lingering[h->lingering_count++], all.texts[i], sizeof *h->lingering);
-	h->lists.proven = h->lists.newest;
-	note_change(h, KITH_HUBS_ANSWERED);
-	return true;
-}
-
-static bool has_lagging_member(const struct kith_hubs *h)
-{
-	struct kith_member m;
-
-	for (uint32_t cursor = 0; kith_node_members(h->node, &cursor, &m);)
-		if ((m.status == KITH_STATUS_ALIVE || m.status == KITH_STATUS_SUSPECT) && !m.self &&
-		    kith_node_hubs_of(h->node, &m.mid) != KITH_HUBS_FOLLOWED)
+	for (size_t i = 0; i < h->lingering_count; i++)
+		if (strcmp(h->lingering[i], seed) == 0)
 			return true;
 	return false;
 }
 
-static bool drop_former(struct kith_hubs *h)
+/* Proves the newest list, and drops former hubs. Returns whether the seeds have changed. */
+static bool settle(struct kith_hubs *h)
 {
-	const size_t before = h->lingering_count;
-	const bool are_needed = before > 0 && has_lagging_member(h);
+	struct kith_seeds_list all = {.count = 0};
+	struct kith_hub_seed seeds[sizeof all.texts / sizeof *all.texts] = {};
+	const size_t former = collect(h, &all), lingered = h->lingering_count;
+	const bool was_proven = is_proven(&h->lists);
+	bool is_proven_now;
 
+	for (size_t i = 0; i < all.count; i++)
+		seeds[i] = (struct kith_hub_seed){.is_newest = i < all.count - former,
+						  .answers = answers(h, all.texts[i]),
+						  .lingers = lingers(h, all.texts[i])};
+	is_proven_now = kith_hubs_settle(seeds, all.count, was_proven,
+					 kith_hubs_have_lagging_member(h->node));
 	h->lingering_count = 0;
-	for (size_t i = 0; are_needed && i < before; i++)
-		if (answers(h, h->lingering[i]))
-			memmove(h->lingering[h->lingering_count++], h->lingering[i],
-				sizeof *h->lingering);
-	return h->lingering_count < before;
+	for (size_t i = 0; i < all.count; i++)
+		if (seeds[i].lingers)
+			memcpy(h->lingering[h->lingering_count++], all.texts[i],
+			       sizeof *h->lingering);
+	if (is_proven_now == was_proven)
+		return h->lingering_count < lingered;
+	h->lists.proven = h->lists.newest;
+	note_change(h, KITH_HUBS_ANSWERED);
+	return true;
 }
 
 /* The node refuses the list if its mesh must stay full, or if it has a newer one. */
@@ -290,8 +283,8 @@ void kith_hubs_tick(struct kith_hubs *h)
 		return;
 	h->due = kith_clock_now() + poll_us;
 	is_changed = follow_node(h);
-	is_changed |= !is_proven(&h->lists) && prove(h);
-	is_changed |= drop_former(h);
+	if (!is_proven(&h->lists) || h->lingering_count > 0)
+		is_changed |= settle(h);
 	if (is_changed)
 		(void)publish(h);
 	store(h);

@@ -4,10 +4,7 @@
  *
  * - A first list converts a full mesh, and the stored list selects the partial mesh at each start.
  * - The list replaces the seeds of the identity file, but not the configured ones.
- * - The former hubs stay seeds until a hub of the new list has answered this host, so a mistyped
- *   list strands nobody.
- * - After that, a former hub stays a seed only while it answers and a running member lags, because
- *   that member may reach no other hub.
+ * - directory/hub_rule.h decides how long the former hubs stay seeds.
  *
  * The saver's thread writes the state file `hubs`, which commits each change. The identity file
  * follows if it is writable, so that the member can start from it if the state file is lost.
@@ -15,11 +12,10 @@
 #ifndef KITH_HOST_HUBS_H
 #define KITH_HOST_HUBS_H
 
+#include "directory/hub_rule.h"
 #include "files/hubs_file.h"
 #include "host/saver.h"
 #include "host/seeds.h"
-
-enum { KITH_LINGERING_MAX = 8 };
 
 enum kith_hubs_news {
 	KITH_HUBS_NEW_LIST, /* the text has the seeds of the list */

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: ISC
 #
-# Most of these read the directory through the front ends, and so link what query.mk defines.
+# Most of these read the directory through the front ends, and so link what front.mk defines.
 
 unit_tests += \
 	%D%/directory/test_directory_directory \
+	%D%/directory/test_directory_hub_rule \
 	%D%/directory/test_directory_incremental \
 	%D%/directory/test_directory_names \
 	%D%/directory/test_directory_ranked \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sim/world/hubs.h"
 
+#include "directory/hub_rule.h"
 #include "seal/hubs.h"
 #include "sim/world/process.h"
 #include "sim/world/report.h"
@@ -43,34 +44,39 @@ static struct hubs_file *file_of(struct cluster_node *n)
 
 /* --- the host --- */
 
-static uint64_t answering(const struct cluster_node *n, uint64_t hubs)
-{
-	for (uint32_t k = 0; k < CLUSTER_SEEDS_MAX; k++) {
-		struct kith_addr a;
-
-		if ((hubs >> k & 1) == 0)
-			continue;
-		a = cluster_addr(n->cluster, k);
-		if (!kith_node_hub_at(n->node, &a, NULL))
-			hubs &= ~(UINT64_C(1) << k);
-	}
-	return hubs;
-}
-
-static bool has_lagging_member(const struct cluster_node *n)
-{
-	struct kith_member m;
-
-	for (uint32_t cursor = 0; kith_node_members(n->node, &cursor, &m);)
-		if ((m.status == KITH_STATUS_ALIVE || m.status == KITH_STATUS_SUSPECT) && !m.self &&
-		    kith_node_hubs_of(n->node, &m.mid) != KITH_HUBS_FOLLOWED)
-			return true;
-	return false;
-}
-
 static uint64_t seeds_of(const struct hubs_file *f)
 {
 	return hosts_of(&f->newest) | f->former | f->lingering;
+}
+
+static void settle(struct cluster_node *n, struct hubs_file *f)
+{
+	const uint64_t newest = hosts_of(&f->newest), all = seeds_of(f);
+	struct kith_hub_seed seeds[CLUSTER_SEEDS_MAX];
+	const bool was_proven = f->is_proven;
+	size_t count = 0;
+
+	for (uint32_t k = 0; k < CLUSTER_SEEDS_MAX; k++) {
+		struct kith_addr a;
+
+		if ((all >> k & 1) == 0)
+			continue;
+		a = cluster_addr(n->cluster, k);
+		seeds[count++] =
+			(struct kith_hub_seed){.is_newest = newest >> k & 1,
+					       .answers = kith_node_hub_at(n->node, &a, NULL),
+					       .lingers = f->lingering >> k & 1};
+	}
+	f->is_proven =
+		kith_hubs_settle(seeds, count, was_proven, kith_hubs_have_lagging_member(n->node));
+	f->lingering = 0;
+	for (uint32_t k = 0, i = 0; k < CLUSTER_SEEDS_MAX; k++)
+		if ((all >> k & 1) != 0 && seeds[i++].lingers)
+			f->lingering |= UINT64_C(1) << k;
+	if (f->is_proven == was_proven)
+		return;
+	f->former = newest;
+	kith_node_hubs_confirm(n->node, cluster_clock(n->cluster, n->index));
 }
 
 static void restore(struct cluster_node *n)
@@ -105,14 +111,8 @@ static void follow(struct cluster_node *n)
 	f->due = c->world.now + poll_us;
 	f->is_proven &= kith_hub_list_eq(&held, &f->newest);
 	f->newest = held;
-	if (!f->is_proven && answering(n, hosts_of(&held)) != 0) {
-		f->lingering = seeds_of(f) & ~hosts_of(&held);
-		f->former = hosts_of(&held);
-		f->is_proven = true;
-		kith_node_hubs_confirm(n->node, cluster_clock(c, n->index));
-	}
-	if (f->lingering != 0)
-		f->lingering = has_lagging_member(n) ? answering(n, f->lingering) : 0;
+	if (!f->is_proven || f->lingering != 0)
+		settle(n, f);
 	if (n->seed_hosts == seeds_of(f))
 		return;
 	n->seed_hosts = seeds_of(f);
