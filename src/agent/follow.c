@@ -191,7 +191,7 @@ void kith_follow_confirm(struct kith_agent *a)
 		memcpy(w->written, w->sums, sizeof w->sums);
 }
 
-void kith_follow_tick(struct kith_agent *a, kith_us now)
+void kith_agent_follow_tick(struct kith_agent *a, kith_us now)
 {
 	struct kith_follow *w = &a->follow;
 

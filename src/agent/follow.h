@@ -36,7 +36,7 @@ struct kith_follow {
 };
 
 /* Reads the files that have changed, if that is due, and updates the receipt. */
-void kith_follow_tick(struct kith_agent *a, kith_us now);
+void kith_agent_follow_tick(struct kith_agent *a, kith_us now);
 /* Updates the receipt from the node's certificate and the other sums. */
 void kith_follow_confirm(struct kith_agent *a);
 /* Call it after the saver has ended. */

@@ -250,7 +250,7 @@ static kith_us tick(struct kith_agent *a)
 	struct kith_out out;
 	kith_us at;
 
-	kith_follow_tick(a, kith_clock_now());
+	kith_agent_follow_tick(a, kith_clock_now());
 	at = kith_agent_services_tick(&a->services, a->node, kith_clock_now());
 	kith_runtime_tick(&a->runtime);
 	kith_pick_cache_set_move(a->picks, a->runtime.home.moved_at);

@@ -5,8 +5,10 @@
 - Every source file is in a layer, and every layer has a file.
 - No file includes a header of a higher layer, so none can use its fields, macros or inline functions.
 - No object refers to a symbol of a higher layer, even one that was declared by hand.
+- No global symbol has two definitions, in any modules, because the order of the link would choose one.
 """
 
+import collections
 import os
 import re
 import shlex
@@ -52,18 +54,33 @@ def optional_sources(source):
     return {Path(name) for block in blocks for name in re.findall(r"%D%/(\S+\.c)\b", block)}
 
 
-def references(objects):
-    """Yields (file, defining file, description) for each symbol that one object takes from another."""
-    home, undefined = {}, []
+def global_symbols(objects):
+    """Yields (file, kind, symbol), with the kinds of nm(1)."""
     sources = {str(path): file for file, path in objects.items()}
     listing = subprocess.check_output([*NM, "-gA", *sources], text=True) if sources else ""
     for line in filter(None, listing.splitlines()):
         path, _, rest = line.rpartition(":")
-        kind, symbol = rest.split()[-2:]
+        yield sources[path], *rest.split()[-2:]
+
+
+def defined_twice(source, build):
+    """Returns a fault for each symbol that several sources define. A reserved name is the compiler's."""
+    files = (path.relative_to(source) for path in source.rglob("*.c"))
+    homes = collections.defaultdict(list)
+    for file, kind, symbol in global_symbols({f: path for f in files if (path := find_object(build, f))}):
+        if kind not in "Uvw" and symbol != "main" and not symbol.startswith(("__", "DW.")):
+            homes[symbol].append(str(file))
+    return [f"{symbol} is defined in {' and '.join(files)}" for symbol, files in homes.items() if files[1:]]
+
+
+def references(objects):
+    """Yields (file, defining file, description) for each symbol that one object takes from another."""
+    home, undefined = {}, []
+    for file, kind, symbol in global_symbols(objects):
         if kind in "Uvw":
-            undefined.append((sources[path], symbol))
+            undefined.append((file, symbol))
         else:
-            home[symbol] = sources[path]
+            home[symbol] = file
     for file, symbol in undefined:
         if symbol in home:
             yield file, home[symbol], f"uses {symbol} of {home[symbol]}"
@@ -96,7 +113,7 @@ def examine_sample(files):
             path.write_text(text + "\n")
             if path.suffix == ".c" and path.stem != "unbuilt":
                 subprocess.run([*CC, "-I", tmp, "-c", path, "-o", path.with_suffix(".o")], check=True)
-        return examine(source, source, ["low", "high"])
+        return examine(source, source, ["low", "high"]) + defined_twice(source, source)
 
 
 def calls(caller, callee):
@@ -110,6 +127,8 @@ SAMPLES = [
      {"low/a.c": calls("a", "b"), "high/b.c": calls("b", "c")}, "uses b"),
     ("a field of a higher layer is caught",
      {"low/a.c": '#include "sample/high/high.h"\nint a(struct high *h) { return h->field; }'}, "includes"),
+    ("a symbol with two definitions is caught",
+     {"low/a.c": calls("a", "c"), "high/b.c": calls("a", "c")}, "a is defined in"),
     ("a relative include is caught", {"low/a.h": '#include "../high/high.h"'}, "includes"),
     ("a file outside the layers is caught", {"a.h": ""}, "no layer"),
     ("a missing object is caught", {"low/unbuilt.c": "", "local.mk": "%D%/low/unbuilt.c"}, "no object"),
@@ -125,6 +144,8 @@ def results():
     for module, layers in read_table(top / "tests/lint/layers.txt").items():
         faults = examine(top / "src" / module, build / "src" / module, layers)
         yield not faults, f"{module} keeps its {len(layers)} layers in order", faults
+    faults = defined_twice(top / "src", build / "src")
+    yield not faults, "no global symbol has two definitions", faults
     for name, files, expected in SAMPLES:
         faults = examine_sample(files)
         passed = len(faults) == 1 and expected in faults[0] if expected else not faults
