@@ -30,7 +30,8 @@ AM_TESTS_ENVIRONMENT = \
 #	ci      sh contrib/check ci  sh contrib/check ci             take longer, or need more packages
 #	slow    sh contrib/check ci  sh contrib/check full           would take minutes under sanitizers
 #
-# make check runs all three. Anything longer is a case of contrib/check.d/.
+# make check runs all three. Anything longer is a case of contrib/check.d/, and release.txt there chooses
+# those of `sh contrib/check release`.
 quick_scripts =
 quick_programs =
 ci_scripts =

@@ -54,6 +54,17 @@ def find_faults():
     yield "the index has every long case", [
         case.name for case in cases if f"| `{case.stem}` |" not in index]
 
+    rows = re.findall(r"^(\w+) +(.+)", (TOP / "contrib/check.d/release.txt").read_text(), re.M)
+    release = {subject: names.split() for subject, names in rows}
+    minutes = {name: int(count) for name, count in re.findall(r"^\| `(.+?)` \| (\d+) \|", index, re.M)}
+    total = sum(minutes[name] for names in release.values() for name in names)
+    readmes = [path.read_text() for path in TOP.glob("src/*/README.md")]
+    subjects = [path.parent.name for path in TOP.glob("tests/system/*/local.mk")]
+    yield "the tier release has every subject", [name for name in subjects if name not in release]
+    yield "the tier release takes at most two hours", [f"{total} minutes"] if total > 120 else []
+    yield "a module's README names each subject", [
+        name for name in subjects if not any(f"tests/system/{name})" in text for text in readmes)]
+
 
 for claim, faults in find_faults():
     check_none(claim, faults)
