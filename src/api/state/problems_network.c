@@ -169,9 +169,9 @@ static bool wrong_address(struct kith_condition *s)
 			 "check that UDP to %s reaches this host from every member", own);
 	else
 		snprintf(hint, sizeof(hint),
-			 "behind NAT, set network.advertise = %s (with the mapped port, if it "
-			 "differs) and restart kithd; without a forwarded port, " KITH_MESH_CURE,
-			 seen);
+			 "behind NAT, set network.advertise to the address and port that are "
+			 "forwarded here (for a container, those of its host), and restart kithd; "
+			 "without a forwarded port, " KITH_MESH_CURE);
 	kith_problem(s, KITH_PROBLEM(ADDRESS_DIFFERS, .hint = hint, .is_note = is_reached),
 		     "peers see this host at %s, but it advertises %s", seen, own);
 	return !is_reached;
