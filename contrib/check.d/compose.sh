@@ -46,6 +46,7 @@ on web-2 'docker compose -f client.yaml up -d' 2>/dev/null
 inside() { on web-2 "docker exec client-client-1 /busybox $1"; }
 calls() { on web-2 'docker logs client-client-1' 2>/dev/null; }
 reaches() { [ "$(calls | tail -n $((3 * $1)) | sort -u | grep -c '^[0-9a-f]*$')" = "$1" ]; }
+has_called() { calls | grep -qx "$1"; }
 
 check "a container of Compose resolves kith's names" inside 'nslookup -type=a web.service.kith.internal | grep 192.0.2.12'
 check "and other names" inside 'nslookup -type=a www.example.org | grep 192.0.2.80'
@@ -55,6 +56,22 @@ check "the second machine gets no answer at that address" on web-1 '
 		busybox nslookup -type=a www.example.org 192.0.2.11
 		! busybox nslookup -type=a -timeout=1 web.service.kith.internal 169.254.1.1"'
 check "the container reaches all six through the proxy" until_true reaches 6
+
+on web-1 'tar -c -C image . | docker import -c "CMD [\"/busybox\", \"httpd\", \"-fp5432\", \"-h/\"]" - postgres' >/dev/null 2>&1
+shown '^  db:' >>"$work/web-1/root/compose.yaml"
+for host in web-1 web-2; do
+	check "$host follows the recipe for a primary" follow $host 'A DATABASE PRIMARY'
+done
+check "a container of the other host reaches the primary" until_true on web-2 '
+	docker run --rm --add-host db:host-gateway nginx /busybox wget -qO- http://db:5432/replica'
+shown '^  canary:' >>"$work/web-1/root/compose.yaml"
+on web-1 'docker tag nginx nginx:alpine'
+check "a canary starts" follow web-1 'A CANARY'
+check "with its share" on web-2 "kith wait 'service web==7'; kith wait 'service web==1 where meta.kith-share=\"5%\"'"
+check "and gets calls" until_true has_called "$(on web-1 'docker compose ps -q canary' 2>/dev/null | cut -c 1-12)"
+check "the trial ends" on web-1 "docker compose rm -sf canary; sed -i '/^  canary:/,\$d' compose.yaml
+	kith wait 'service web==6'"
+
 check "the stack scales up" on web-1 "docker compose up -d --scale web=6; kith wait 'service web==9'"
 check "and the calls follow" until_true reaches 9
 check "it scales down" on web-1 "docker compose up -d --scale web=3; kith wait 'service web==6'"
@@ -75,6 +92,11 @@ check "the second server answers while kithd is stopped" inside 'nslookup -type=
 check "and that query does not start kithd" on web-2 'not systemctl is-active kithd'
 check "a container that mounts /run/kith sees the next kithd" on web-2 '
 	systemctl start kithd; docker exec mounter /busybox test -S /run/kith/kithd.sock; kith wait "service web==6"'
+check "an ordinary user in a container reads through that directory" on web-2 '
+	printf "[control]\nread-group = *\n" >>/etc/kith/kith.conf; systemctl restart kithd; kith wait "service web==6"
+	as_user() { docker run --rm -u 1000 -v /run/kith:/run/kith -v /usr:/usr -v /lib:/lib -v /lib64:/lib64 nginx "$@"; }
+	as_user kith services web; not as_user kith drain web
+	as_user curl -f --unix-socket /run/kith/http-app.sock http://localhost/kith/v1/services'
 check "names resolve again" inside 'nslookup -type=a web.service.kith.internal | grep 192.0.2.12'
 check "the calls reach the six new replicas" until_true reaches 6
 check "kithd has the proxy's counters" until_true on web-2 '

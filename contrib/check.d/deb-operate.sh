@@ -191,6 +191,8 @@ check "another host gets no metrics" on web-3 '
 follow kith-operations.7 'A canary' 'kith override.*--share'
 check "another host sees the canary's share" until_true on web-3 'kith services web | grep "share 5%"'
 follow kith-operations.7 'A canary' 'kith override.*--reset'
+follow kith-operations.7 'ROLES OF HOSTS'
+check "the inventory has that host in both groups" on admin 'test "$(xargs <inventory)" = "[web] web-2 [db] web-2"'
 follow kith-operations.7 'MAINTENANCE OF A HOST'
 follow kith-operations.7 'REHEARSING A FAULT'
 
