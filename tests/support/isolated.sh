@@ -4,6 +4,8 @@
 # isolated.sh COMMAND...: runs the command with the same user id in a network namespace of its own, which
 # has only loopback. Where the machine allows none, the tests share its ports; that is what own_port of
 # lib.sh and reserve_port() of harness.py are for.
+#
+# An ordinary user needs a user namespace too, in which other users and groups appear as nobody.
 
 PATH=$PATH:/usr/sbin:/sbin
 isolate='unshare --net' drop=''
