@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * sim/world/hubs.h: signed hubs. This is the operator's part, and the host's, which follows the
- * rules of directory/hub_rule.h. A list names its hubs, and a set of hubs has a bit for each of the first 64
- * hosts.
+ * rules of directory/hub_rule.h. A list names its hubs, and a set of hubs has a bit for each of
+ * the first 64 hosts.
  */
 #ifndef KITH_SIM_HUBS_H
 #define KITH_SIM_HUBS_H
