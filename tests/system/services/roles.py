@@ -25,6 +25,11 @@ def has_tags(d, name, *tags):
     until(lambda: service(d, name)["tags"] == list(tags))
 
 
+def answers_no(d, name, tag):
+    """Until its first run after a restart, a check shows "TAG: not checked"."""
+    return re.search(rf"{tag}: no\b", d.kith("check", name))
+
+
 def configure(d, *lines, code=0):
     d.conf.write_text("\n".join(lines) + "\n")
     return d.kith("reload", code=code)
@@ -78,7 +83,7 @@ def two_servers(d, *more):
                   "[service.db]", f"id = {name}", "check.interval = 100ms", *more,
                   f"check.tag.primary = grep -q {name} {d.home}/role")))
     names_primary(d, "one")
-    until(lambda: "primary: no" in d.kith("check", "two"))
+    until(lambda: answers_no(d, "two", "primary"))
 
 
 def names_primary(d, *ids):
@@ -111,7 +116,7 @@ def a_stale_primary_is_reported_and_can_be_promoted(d):
     d.kill_and_restart()
     names_primary(d, "one")
     (d.home / "role").write_text("one")
-    until(lambda: "primary: no" in d.kith("check", "two"))
+    until(lambda: answers_no(d, "two", "primary"))
     until(lambda: "role_" not in d.ask("/kith/v1/status"))
     assert "does not pass" in d.kith("promote", "two", code=6)
     (d.home / "role").unlink()
@@ -131,7 +136,7 @@ def an_override_keeps_a_server_out_of_the_role(d):
     two_servers(d, "sole-tag = primary")
     d.kith("override", "two", "--untag", "primary")
     (d.home / "role").write_text("one two")
-    until(lambda: "primary: no" not in d.kith("check", "two"))
+    until(lambda: not answers_no(d, "two", "primary"))
     names_primary(d, "one")
     d.kith("override", "two", "--reset")
     until(lambda: "primary: superseded" in d.kith("check", "two"))
@@ -211,7 +216,7 @@ def a_url_decides_a_tag(d):
         Patroni.role = "/primary"
         has_tags(d, "flag", "primary")
         has_tags(d, "api", "primary")
-        until(lambda: "standby: no" in d.kith("check", "flag"))
+        until(lambda: answers_no(d, "flag", "standby"))
         server.shutdown()
 
 
