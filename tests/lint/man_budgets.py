@@ -22,7 +22,7 @@ BUDGETS_WORDS = {
     "kith-api.7": 2064,
     "kith-client.3": 1220,
     "kith-consul.7": 2410,
-    "kith-containers.7": 1593,
+    "kith-containers.7": 1597,
     "kith-delegation.7": 567,
     "kith-dns.7": 1082,
     "kith-events.7": 919,
